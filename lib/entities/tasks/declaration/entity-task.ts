@@ -13,7 +13,7 @@ import { MISPLACED_OPTIONS } from '../../definition/entity-definition.js'
 import { declare } from './task-declarations.js'
 import { TurnTasks } from './turn-tasks.js'
 
-const NAME = /^[\w.-]{1,64}$/
+export const TASK_NAME: RegExp = /^[\w.-]{1,64}$/
 const OPTION_SPECS = {
   runOn: true,
   retries: { range: [0, 1_000_000], whole: true },
@@ -139,7 +139,7 @@ export class EntityTask<E extends Entity, Args extends unknown[], Result> {
       rejectOtherCopy(entity, 'EntityTask: the entity is from')
       throw badOption('EntityTask: expected `this` of an entity first')
     }
-    if (typeof name !== 'string' || !NAME.test(name)) {
+    if (typeof name !== 'string' || !TASK_NAME.test(name)) {
       const expected = 'a name of 1 to 64 letters, digits, dots, hyphens and underscores'
       throw badOption(`EntityTask: expected ${expected}, got ${formatValue(name)}`)
     }

@@ -268,7 +268,8 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
       const isAlone = runsAlone(item)
       const place = isAlone && shared.suspects.functions.request(item.crashes)
       if (place) await this.occupy(place, isolationWaitMs())
-      await this.waitForRoom(isAlone ? 'local' : undefined)
+      const isLocal = isAlone && this.host.definition.canRunTask(this.name)
+      await this.waitForRoom(isLocal ? 'local' : undefined)
     }
     if (claim.state !== 'waiting') return
     const run = this.room && (this.room.run ?? shared.newRun(key))

@@ -327,9 +327,11 @@ export class TaskBacklog implements EntryServices, Reclaimable {
     if (sharing === undefined) return true
     // The last host keeps its slots while it drains, and would abort the task afterwards.
     if (reach === 'owner') return !sharing.hosts.isLastHost
-    return (
-      sharing.hosts.takesTasks && (reach === 'local' || sharing.healthStateOf(name) !== 'paused')
-    )
+    return this.takesTasks(name) && (reach === 'local' || sharing.healthStateOf(name) !== 'paused')
+  }
+
+  private takesTasks(name: string): boolean {
+    return this.sharing?.hosts.takesTasks === true && this.context.host.definition.canRunTask(name)
   }
 
   private roomAt(place: Place, name: string, declaration: Declaration, reach: Reach): Room {
@@ -340,7 +342,7 @@ export class TaskBacklog implements EntryServices, Reclaimable {
   private reportIfUntaken(queue: TaskQueue): void {
     const { untakenSince, sharing } = this
     const now = this.context.host.now()
-    const needsOthers = queue.size > 0 && queue.reach !== 'owner' && !sharing?.hosts.takesTasks
+    const needsOthers = queue.size > 0 && queue.reach !== 'owner' && !this.takesTasks(queue.name)
     if (!needsOthers || queue.search?.hasTaker || sharing?.hosts.isLeaving)
       return void untakenSince.delete(queue)
     const since = untakenSince.get(queue) ?? now

@@ -132,7 +132,11 @@ export class PlaceOffers {
     if (insists) health.forgive(name)
     if (key === undefined) return
     const isAble = hosts.takesTasks && version <= host.definition.version
-    if (!isAble || findFunction(host, key, name)?.runOn !== 'any')
+    if (
+      !isAble ||
+      !host.definition.canRunTask(name) ||
+      findFunction(host, key, name)?.runOn !== 'any'
+    )
       return link.send({ type: 'busy', name, refusal: 'unable' })
     const late = this.late.get(link) ?? 0
     if (late >= MAX_WANTED) return link.send({ type: 'busy', name })

@@ -1,0 +1,43 @@
+import { type Entity, turnOf } from '../../definition/entity.js'
+import type { TurnPart } from '../../definition/turn-part.js'
+import { failureOf } from '../../calls/failure.js'
+import type { EntityRecord } from '../../records/entity-record.js'
+import { forgetKept, keep } from '../../records/kept-tasks.js'
+import { type StoredTask, bytesOfTasks, newTask, withOutcome } from '../../records/stored-tasks.js'
+import type { Turn } from '../../turns/turn.js'
+
+/** Adds a kept task to an entity, as if its task `name` had failed without arguments after `attempts` attempts. */
+export function keepFailedTask(
+  entity: Entity,
+  name: string,
+  error: string,
+  attempts: number,
+): void {
+  const task = { ...newTask([], Date.now()), attempt: attempts }
+  const outcome = { status: 'failed', error: failureOf(new Error(error)) } as const
+  turnOf(entity).part(FailedTasks).tasks.set(name, withOutcome(task, outcome))
+}
+
+class FailedTasks implements TurnPart {
+  readonly hasChanges = true
+  readonly tasks = new Map<string, StoredTask>()
+  private readonly turn: Turn
+
+  constructor(turn: Turn) {
+    this.turn = turn
+  }
+
+  growth(): number {
+    return bytesOfTasks({ kept: [...this.tasks.values()] })
+  }
+
+  apply(record: EntityRecord): boolean {
+    // The lane discards the kept tasks of a record that has no state yet.
+    record.state = this.turn.state
+    for (const [name, task] of this.tasks) {
+      forgetKept(record, name)
+      keep(record, name, task, task.startedAt, Infinity)
+    }
+    return true
+  }
+}
