@@ -450,6 +450,17 @@ groups:
             A limit for the whole type or for a task name lets too few tasks start, so more members
             would not help. Run gyre status --all to see the limits and their backlogs.
           runbook: docs/operations/runbooks.md#gyretaskslimited
+      - alert: GyreSchedulesBehind
+        expr: >
+          max by (namespace, job, cluster, exported_cluster, schedule) (gyre_schedule_behind_seconds) > 60
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The schedule "{{ $labels.schedule }}" is behind'
+          description: >-
+            A run has been due for more than a minute, because the schedule is paused, or because an
+            earlier run is slow or keeps failing. Run gyre status to see the current run.
+          runbook: docs/operations/runbooks.md#gyreschedulesbehind
       - alert: GyreLogsStuck
         expr: >
           sum by (namespace, job, cluster, exported_cluster, type) (gyre_entities_stuck_logs) > 0

@@ -64,7 +64,8 @@ interface AdaptersProps {
 /** Shows the measurements that adapters report on this member. */
 export function Adapters({ status: { id, adapters = [] }, types }: AdaptersProps) {
   const reports = adapters.filter(
-    ({ adapter, name }) => adapter !== 'entities' || !types.includes(name),
+    ({ adapter, name }) =>
+      adapter !== 'schedules' && (adapter !== 'entities' || !types.includes(name)),
   )
   return (
     <>

@@ -28,6 +28,7 @@ import { Login } from './login.tsx'
 import { Members } from './members.tsx'
 import { usePolling } from './polling.ts'
 import { Rings } from './rings.tsx'
+import { Schedules } from './schedules.tsx'
 import { useRunningKeys } from './running-keys.ts'
 import { useSelection } from './selection.ts'
 import { Links, NoResponse, HealthSummary, StaleNotice, headlineOf } from './health-summary.tsx'
@@ -162,6 +163,7 @@ function Page() {
           request={selection}
           show={select}
         />
+        <Schedules status={status} types={types} />
         <Adapters status={status} types={types.map(({ type }) => type)} />
         <Rings status={status} />
         {agreed && <Agreement agreed={agreed} />}

@@ -18,7 +18,7 @@ export const COMMON_NAMES: readonly string[] = words(`
   objectsOnRing CloseReason ObjectContext RingObjects
   fetchOnRing gracefulStop httpOnRing ownOf pathPart FetchHandler HttpHandler RingListener UpgradeHandler
   exportMetrics observe AdminServer meterCluster traceMessages
-  cacheOnRing RingCache runsOnRing RunsOnRing createAdapter createEmitter SocketIoAdapter SocketIoEmitter
+  cacheOnRing RingCache schedule ScheduleContext ScheduleOptions createAdapter createEmitter SocketIoAdapter SocketIoEmitter
   redisGuard sqlGuard RedisGuard SqlGuard StaleTokenError
   postgresSeeds redisSeeds postgresStore PostgresStore redisStore sqliteStore SqliteDatabase
   Logger MemberEvent Mode RingKey Seed StateName Term Traits TypedAnswer TypedHandler TypedMessage

@@ -31,8 +31,9 @@ const SAMPLE_CLUSTER = {
       gauges: everyName(0),
       counters: everyName(0),
       histograms: everyName(HISTOGRAM),
-      labelled: ['method', 'task'].map((label) => ({
+      labelled: ['method', 'task', 'schedule'].map((label) => ({
         labels: { [label]: 'add' },
+        gauges: everyName(0),
         counters: everyName(0),
         histograms: everyName(HISTOGRAM),
       })),

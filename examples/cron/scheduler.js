@@ -1,29 +1,17 @@
-// Runs a cron job every second on one member of the cluster. Start several processes, then kill the
-// one that runs the job to see another take over:
+// Runs a job every second on one member of the cluster. Start several processes, then kill the
+// one that runs the job to see another make up for the missed times:
 //
 //     node examples/cron/scheduler.js --seed local:cron
 //     node examples/cron/scheduler.js --seed local:cron
-import { runsOnRing } from 'gyre/cron'
-import cron from 'node-cron'
+import { schedule } from 'gyre/cron'
+import { memoryStore } from 'gyre/entities'
 import { announceReady, join, readOptions } from '../member.js'
 
-const options = readOptions()
+const cluster = await join(readOptions())
 
-const cluster = await join(options)
-const ring = cluster.ring('schedules', { slots: 64 })
-await ring.settled()
-
-const report = (context) => {
-  console.log(JSON.stringify({ ran: context.date.toISOString(), by: cluster.id }))
+const report = ({ dueAt }) => {
+  console.log(JSON.stringify({ ran: new Date(dueAt).toISOString(), by: cluster.id }))
 }
-const task = cron.schedule('* * * * * *', report, {
-  name: 'report',
-  distributed: true,
-  runCoordinator: runsOnRing(ring),
-  suppressMissedWarning: true,
-})
-const stop = async () => {
-  await task.destroy()
-  await cluster.leave()
-}
-announceReady(cluster, stop)
+// With a database store, the schedule would also survive a restart of all processes.
+schedule(cluster, 'report', '* * * * * *', report, { store: memoryStore() })
+announceReady(cluster, () => cluster.leave())

@@ -1,6 +1,7 @@
 import type { AdapterStatus } from '../cluster/index.js'
 import { formatDuration } from '../terminal/index.js'
 import { ruleLine } from './admin/task-rule-commands.js'
+import { scheduleLines } from './schedule-lines.js'
 
 /** The adapters whose figures are named after plural nouns, so that a count of 1 can be inflected. */
 const BUILT_IN: ReadonlySet<string> = new Set(['entities', 'routes', 'workers'])
@@ -26,14 +27,16 @@ const PHRASES: Readonly<Record<string, string>> = {
  * tasks has a line of its own.
  */
 export function adapterLines(all: readonly AdapterStatus[], where: string): string[] {
-  const reports = all.flatMap((report) => [report, ...labelledReports(report)])
+  const others = all.filter(({ adapter }) => adapter !== 'schedules')
+  const reports = others.flatMap((report) => [report].concat(labelledReports(report)))
   const titleOf = ({ adapter, name }: AdapterStatus): string => `${adapter} ${name}`
-  return [...new Set(reports.map(titleOf))].flatMap((title) => {
+  const lines = [...new Set(reports.map(titleOf))].flatMap((title) => {
     const own = reports.filter((report) => titleOf(report) === title)
     const figures = [...countFigures(own), ...durationFigures(own), ...memoryFigure(own)]
     const summary = figures.join(', ') || 'no measurements'
     return [summary, ...ruleLines(own)].map((text) => `${title} ${where}: ${text}`)
   })
+  return [...lines, ...scheduleLines(all)]
 }
 
 /** Adds up the tasks of each rule. Several rules of one member have the same text if their groups are hidden. */

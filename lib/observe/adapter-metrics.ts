@@ -314,6 +314,44 @@ const PROCESS: readonly Definition[] = [
   ],
 ]
 
+/** The measurements of each schedule of `gyre/cron`, which only its owner adds to the type's report. */
+const SCHEDULES: readonly Definition[] = [
+  [
+    'gauge',
+    'lastRunSeconds',
+    'last_run_timestamp_seconds',
+    'Due time of the latest run that has ended, in seconds since the Unix epoch.',
+  ],
+  [
+    'gauge',
+    'lastRunCompleted',
+    'last_run_completed',
+    '1 if the latest run that has ended was completed, and 0 if it failed or was cancelled.',
+  ],
+  [
+    'gauge',
+    'currentRunSeconds',
+    'current_run_timestamp_seconds',
+    'Due time of the run that has begun and has not ended, in seconds since the Unix epoch.',
+  ],
+  [
+    'gauge',
+    'nextRunSeconds',
+    'next_run_timestamp_seconds',
+    'Due time of the next run that has not begun, in seconds since the Unix epoch.',
+  ],
+  [
+    'gauge',
+    'behindSeconds',
+    'behind_seconds',
+    'Time for which the next run has been due, in seconds.',
+  ],
+]
+
+function scheduleMetric([type, key, name, help]: Definition): AdapterMetric {
+  return { ...entityMetric([type, key, name, help, 'schedule']), name: `gyre_schedule_${name}` }
+}
+
 /** Returns a report's own measurements, followed by a report for each set of labels. */
 function byLabels(report: AdapterStatus): (AdapterStatus & Partial<Pick<Measurement, 'labels'>>)[] {
   const { adapter, name, labelled = [] } = report
@@ -342,12 +380,13 @@ function entityMetric([type, key, name, help, label]: Definition): AdapterMetric
   return { name: `gyre_entities_${name}`, type, help, measure }
 }
 
-const NAMED_KEYS = new Set([...ENTITIES, ...PROCESS].map(([, key]) => key))
+const NAMED_KEYS = new Set([...ENTITIES, ...PROCESS, ...SCHEDULES].map(([, key]) => key))
 
 /** Defines the metric that exports all remaining measurements of one type. */
 function genericMetric(type: AdapterMetric['type'], metric: string, help: string): AdapterMetric {
   const measure: AdapterMetric['measure'] = (reports) => {
     return reports
+      .filter(({ adapter }) => adapter !== 'schedules')
       .flatMap(byLabels)
       .flatMap(({ adapter, name, labels, [FIELDS[type]]: values }) => {
         return Object.entries<Measurement['value']>({ ...values })
@@ -364,6 +403,7 @@ function genericMetric(type: AdapterMetric['type'], metric: string, help: string
 export const ADAPTER_METRICS: readonly AdapterMetric[] = [
   ...ENTITIES.map(entityMetric),
   ...PROCESS.map(processMetric),
+  ...SCHEDULES.map(scheduleMetric),
   genericMetric('gauge', 'gyre_adapter_value', 'Other gauges that adapters report.'),
   genericMetric('counter', 'gyre_adapter_events_total', 'Other counters that adapters report.'),
   genericMetric(

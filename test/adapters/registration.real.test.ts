@@ -1,6 +1,5 @@
 import type { EventEmitter } from 'node:events'
 import { createServer } from 'node:http'
-import * as builtCron from 'gyre/cron'
 import * as builtEntities from 'gyre/entities'
 import * as builtHttp from 'gyre/http'
 import * as builtObserve from 'gyre/observe'
@@ -8,7 +7,6 @@ import * as builtSocketIo from 'gyre/socket.io'
 import { Gauge, Registry } from 'prom-client'
 import { Server } from 'socket.io'
 import t, { type Test } from 'tap'
-import { runsOnRing } from '../../lib/adapters/cron/index.js'
 import { fetchOnRing, httpOnRing } from '../../lib/adapters/http/index.js'
 import { createAdapter, createEmitter } from '../../lib/adapters/socket-io/index.js'
 import { userContext } from '../../lib/base/user-context.js'
@@ -72,10 +70,6 @@ t.test('the adapters of two copies share the registrations of a cluster', async 
 
   createEmitter(cluster)
   t.doesNotThrow(() => builtSocketIo.createEmitter(sameCluster))
-
-  const key = `job:${new Date().toISOString()}`
-  t.equal(await runsOnRing(ring).shouldRun(key), true)
-  t.equal(await builtCron.runsOnRing(sameRing).shouldRun(key), false, 'a job runs once')
 
   const options = { keyOf: () => 'key' }
   const server = createServer(

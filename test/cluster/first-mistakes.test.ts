@@ -1,5 +1,5 @@
 import t from 'tap'
-import { runsOnRing } from '../../lib/adapters/cron/index.js'
+import { schedule } from '../../lib/adapters/cron/index.js'
 import { httpOnRing } from '../../lib/adapters/http/index.js'
 import { cacheOnRing } from '../../lib/cache.js'
 import { runAdminCommand } from '../../lib/cli/admin/admin-commands.js'
@@ -22,7 +22,7 @@ t.test('the error for a common first mistake names its remedy', async (t) => {
       [() => httpOnRing(cluster, { keyOf: String }), /^httpOnRing: expected a ring/],
       [() => cacheOnRing(cluster, { load: String }), /^cacheOnRing: expected a ring/],
       [() => objectsOnRing(cluster, { open: String }), /^objectsOnRing: expected a ring/],
-      [() => runsOnRing(undefined), /^runsOnRing: expected a ring/],
+      [() => schedule('0 3 * * *', String), /^schedule: .*await joinCluster/],
     ]) {
       t.throws(mistake, { code, message })
     }

@@ -173,6 +173,7 @@ t.test('every error code is documented, used and tested', async (t) => {
 const PRODUCTION_PACKAGES = [
   '@opentelemetry/api',
   'bintrees',
+  'croner',
   'dgram-as-promised',
   'long',
   'prom-client',

@@ -34,6 +34,7 @@ const untilAborted = (signal: AbortSignal): Promise<unknown> => {
 const READERS: Readonly<Record<string, unknown>> = {
   listFeeds: async () => ['news', 'sport'],
   follow: async () => {},
+  bill: nothing,
   book: () => ({ paid: true }),
   bytes,
   carts: new Map(),
@@ -48,6 +49,7 @@ const READERS: Readonly<Record<string, unknown>> = {
   openCopy: (_key: string, state: object) => ({ state, save: nothing }),
   openSlotClient: () => ({ close: nothing }),
   processNextJob: (_slot: number, signal: AbortSignal) => untilAborted(signal),
+  refreshRates: nothing,
   save: nothing,
   show: nothing,
   store: memoryStore(),

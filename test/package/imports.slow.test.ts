@@ -144,3 +144,13 @@ t.test('the build renames no exported class', async (t) => {
     )
   }
 })
+
+t.test('only `gyre/cron` loads the parser of cron expressions', async (t) => {
+  const loadsParser = (names) => {
+    const script = `for (const name of ${JSON.stringify(names.map(commonJsOf))}) require(name)
+      console.log(Object.keys(require.cache).some((file) => file.includes('croner')))`
+    return node('--no-warnings', '--input-type=commonjs', '--eval', script).trim()
+  }
+  t.equal(loadsParser(LIBRARY.filter((name) => name !== 'gyre/cron')), 'false')
+  t.equal(loadsParser(['gyre/cron']), 'true')
+})

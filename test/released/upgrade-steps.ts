@@ -31,7 +31,23 @@ function addAuthorize(code: string): string {
   )
 }
 
-const STEPS: readonly ((code: string) => string)[] = [searchInClone, nameStores, addAuthorize]
+/** Replaces node-cron and its coordinator in the guide to background jobs. */
+function useSchedule(code: string): string {
+  return code.replace(
+    /import \{ schedule \} from 'node-cron'[^`]*?schedule\(('.+'), (\w+), options\)/,
+    `import { schedule } from 'gyre/cron'
+import { memoryStore } from 'gyre/entities'
+
+schedule(cluster, 'report', $1, $2, { store: memoryStore() })`,
+  )
+}
+
+const STEPS: readonly ((code: string) => string)[] = [
+  searchInClone,
+  nameStores,
+  addAuthorize,
+  useSchedule,
+]
 
 /** Applies the steps to the documents and the examples in a copy of the release. */
 export function applyUpgradeSteps(folder: string): void {

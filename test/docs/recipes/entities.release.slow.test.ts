@@ -11,8 +11,6 @@ import { assertOnce, call, insist, type Recipe } from './recipe-run.js'
 
 // Several recipes share each service, because starting the processes is a large part of a run's cost.
 
-const DAY_MS = 86_400_000
-
 /** Registers the printed types on PostgreSQL, and collects them in `types`. Small rings simulate faster. */
 const ENTITIES = `import { entities as register } from 'gyre/entities'
   import { postgresStore } from 'gyre/postgres'
@@ -52,13 +50,11 @@ const state: Recipe = {
       'account.js': moduleOf('entities', 'insufficient funds'),
       'reminders.js': moduleOf('entities', 'class Reminders'),
       'room.ts': moduleOf('logs', 'class Room'),
-      'daily.js': moduleOf('tasks', 'class Daily'),
       'delete.js': moduleOf('entity-queries', 'deleteCustomer'),
     },
     `import { deleteCustomer } from './delete.js'
     serve({
       stateOf,
-      start: () => types.daily.get('report').start(),
       write: (n, dueAt) => Promise.all([
         types.rooms.get('tea').say('ann', n),
         types.carts.get('ann').add(n),
@@ -74,11 +70,6 @@ const state: Recipe = {
     })`,
   ),
   async clients(world) {
-    // Midnight comes in the middle of the faults.
-    const midnight = Math.ceil(Date.now() / DAY_MS) * DAY_MS
-    const stepSeconds = Math.round((midnight - Date.now()) / 1_000) - 20
-    for (const node of ALL) world.stepClock(node, stepSeconds)
-    await insist(world, 0, 'start')
     const positions = new Map()
     let attempts = 0
     const read = (path) => insist(world, 0, path)
@@ -91,7 +82,7 @@ const state: Recipe = {
         }
         attempts++
         // The test chooses the time of the reminder, because a node's clock can be minutes ahead.
-        const results = await call(n, `write/${n}/${Date.now() + 1_000 * stepSeconds + 2_000}`)
+        const results = await call(n, `write/${n}/${Date.now() + 2_000}`)
         if (results) positions.set(`${n}`, results[0])
         return results !== undefined
       },
@@ -111,10 +102,6 @@ const state: Recipe = {
           assert.ok(
             withdrawn >= ids.length && withdrawn <= attempts,
             'a transfer was lost or repeated',
-          )
-          assert.ok(
-            world.output.lines.some(({ text }) => text === `${midnight}`),
-            'the daily task was skipped',
           )
         }),
     }

@@ -49,27 +49,6 @@ t.test('the recipe for presence keeps only the users who reconnect after a crash
   })
 })
 
-t.test('the daily schedule makes up once for the runs that an outage has missed', async (t) => {
-  const DAY_MS = 86_400_000
-  await withMembers(1, async (members, world) => {
-    const days = []
-    const first = Math.floor(Date.now() / DAY_MS)
-    const env = { report: (dueAt) => void days.push(dueAt / DAY_MS - first) }
-    const runAfterOutage = async (outageDays) => {
-      world.kill(0)
-      world.stepClock(0, outageDays * 86_400)
-      members.clusters[0] = await world.join(0)
-      await members.openOn(0, 'daily', classFromGuide('Daily'), { env }).get('report').start()
-      await world.sleep(5_000)
-      return days.splice(0)
-    }
-    t.same(await runAfterOutage(0), [])
-    t.same(await runAfterOutage(3), [1])
-    t.same(await runAfterOutage(0), [])
-    t.same(await runAfterOutage(1), [4])
-  })
-})
-
 t.test(
   'the recipe for priorities lets urgent jobs overtake a backlog, across a kill',
   async (t) => {

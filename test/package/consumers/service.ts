@@ -1,6 +1,6 @@
 // A typical user program. test/package/projects.release.real.test.ts compiles it with compiler settings that are
 // common in users' projects.
-import { runsOnRing } from 'gyre/cron'
+import { schedule } from 'gyre/cron'
 import { sqlGuard } from 'gyre/guards'
 import { httpOnRing } from 'gyre/http'
 import { openSwarm } from 'gyre/hyperswarm'
@@ -29,7 +29,7 @@ export async function main(): Promise<void> {
 
 export const all: readonly unknown[] = [
   [
-    runsOnRing,
+    schedule,
     sqlGuard,
     httpOnRing,
     openSwarm,

@@ -27,15 +27,7 @@ import { play } from './play.js'
 import { shrink } from './shrink.js'
 
 const SWEEPS = { changes, faults, fleets }
-const ENTRY_POINTS = [
-  './sim',
-  './http',
-  './objects',
-  './cache',
-  './cron',
-  './entities',
-  './entity-sockets',
-]
+const ENTRY_POINTS = ['./sim', './http', './objects', './cache', './entities', './entity-sockets']
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,

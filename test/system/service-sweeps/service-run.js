@@ -13,8 +13,6 @@ export class ServiceRun extends Run {
   mustServe = (member, slot, _request) => this.covers(member, slot)
   /** Whether a handoff may abort and repeat an entity's turn. */
   mayRollBack = false
-  /** Whether a handoff may take longer than a cron run waits. */
-  maySkipCronRuns = false
   /** Whether an entity's turn may be repeated after it has finished. */
   mayFailCommits = false
   /** Whether the requests that have waited for a slot's first owner may be overtaken. */

@@ -46,7 +46,7 @@ const RING_CHANGES = [
 /** The probability of each feature, and the changes, for each layer of the service. */
 const LAYERS = {
   routes: {
-    features: { ...RING_FEATURES, runs: 0.3, exclusive: 0.25, cache: 0.2, cron: 0.15 },
+    features: { ...RING_FEATURES, runs: 0.3, exclusive: 0.25, cache: 0.2 },
     changes: [...RING_CHANGES, 'reopen', 'withdraw'],
   },
   http: {

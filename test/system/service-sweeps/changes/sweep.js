@@ -2,13 +2,7 @@
 // callback, overlap, lost state or `fault` event fails the plan.
 import { range, wait } from '../helpers.js'
 import { CHANGES } from './changes.js'
-import {
-  ANNOUNCED_FAULTS,
-  EXPIRED_CRON_RUN,
-  FAILED_COMMIT,
-  ROLLBACK,
-  UNOWNED_SLOT,
-} from './conditions.js'
+import { ANNOUNCED_FAULTS, FAILED_COMMIT, ROLLBACK, UNOWNED_SLOT } from './conditions.js'
 import { canApply } from './steps.js'
 
 export { ServiceRun as Run } from '../service-run.js'
@@ -77,7 +71,6 @@ export async function direct(run) {
   const { handler: handlerMs = 0 } = run.plan.slowMs
   run.voters = run.ringConfig.voters
   run.mayRollBack = ROLLBACK.appliesTo(run.plan)
-  run.maySkipCronRuns = EXPIRED_CRON_RUN.appliesTo(run.plan)
   run.mayReorderUnowned = UNOWNED_SLOT.appliesTo(run.plan)
   run.mayFailCommits = FAILED_COMMIT.appliesTo(run.plan)
   run.onFault = (member, fault) => {

@@ -7,7 +7,6 @@
 //     verify()         Checks the results, after the load has stopped and the cluster has settled.
 //     verifySaved()    Checks the database, after all members have left.
 import { cachedReads } from './cached-reads.js'
-import { cronJobs } from './cron-jobs.js'
 import { entityCalls } from './entity-calls.js'
 import { entityClients } from './entity-clients.js'
 import { handler } from './handler.js'
@@ -19,7 +18,7 @@ import { workers } from './workers.js'
 
 const RING_PARTS = [slotState, workers, liveObjects, handler]
 const LAYERS = {
-  routes: [...RING_PARTS, routeRequests, cachedReads, cronJobs],
+  routes: [...RING_PARTS, routeRequests, cachedReads],
   http: [...RING_PARTS, httpRequests],
   entities: [entityCalls, entityClients],
 }

@@ -1,0 +1,90 @@
+import type { AdapterProblem, AdapterStatus } from '../../index.js'
+import type { ScheduleSummary } from './schedule-entity.js'
+import { isTiming } from './timing.js'
+
+/** How late a run must be before its schedule is a problem. It exceeds the duration of a failover. */
+const BEHIND_MS = 60_000
+const MAX_NAMED_SCHEDULES = 3
+
+export interface ListedSchedule {
+  readonly name: string
+  /** Undefined until the schedule's owner has read its entity. */
+  readonly summary: ScheduleSummary | undefined
+  readonly isOwn: boolean
+}
+
+/** Validates a summary that another member has sent. */
+export function isSummary(value: unknown): value is ScheduleSummary {
+  const { timing, nextAt, runningAt = 0, last } = Object(value)
+  return isTiming(timing) && [nextAt, runningAt, last?.dueAt ?? 0].every(Number.isFinite)
+}
+
+/** Describes all schedules of the cluster. The command, the page and the metrics depend on the gauges' names. */
+export function clusterReport(
+  type: string,
+  schedules: readonly ListedSchedule[],
+  now: number,
+): AdapterStatus {
+  return { adapter: 'schedules', name: type, labelled: labelledOf(schedules, now) }
+}
+
+/**
+ * Adds this member's schedules to the report of their entity type. That report yields one time series for
+ * each schedule, and reaches the status pages of the members that declare no schedule.
+ */
+export function typeReport(
+  type: string,
+  schedules: readonly ListedSchedule[],
+  now: number,
+): AdapterStatus {
+  const labelled = labelledOf(
+    schedules.filter(({ isOwn }) => isOwn),
+    now,
+  )
+  return { adapter: 'entities', name: type, labelled, problems: problemsOf(type, schedules, now) }
+}
+
+function labelledOf(schedules: readonly ListedSchedule[], now: number): AdapterStatus['labelled'] {
+  return schedules.map(({ name, summary }) => {
+    return { labels: { schedule: name }, gauges: summary && gaugesOf(summary, now) }
+  })
+}
+
+function gaugesOf(
+  { nextAt, runningAt, last }: ScheduleSummary,
+  now: number,
+): Record<string, number> {
+  return {
+    nextRunSeconds: nextAt / 1_000,
+    behindSeconds: Math.floor(Math.max(0, now - nextAt) / 1_000),
+    ...(runningAt !== undefined && { currentRunSeconds: runningAt / 1_000 }),
+    ...(last && {
+      lastRunSeconds: last.dueAt / 1_000,
+      lastRunCompleted: Number(last.status === 'completed'),
+    }),
+  }
+}
+
+function problemsOf(
+  type: string,
+  schedules: readonly ListedSchedule[],
+  now: number,
+): AdapterProblem[] {
+  const lateMsOf = ({ summary }: ListedSchedule): number => now - (summary?.nextAt ?? now)
+  const behind = schedules.filter((one) => lateMsOf(one) > BEHIND_MS)
+  if (behind.length === 0) return []
+  const names = behind.slice(0, MAX_NAMED_SCHEDULES).map(({ name }) => `"${name}"`)
+  const others = behind.length > names.length ? ` and ${behind.length - names.length} more` : ''
+  const subject =
+    behind.length > 1 ? `schedules ${names.join(', ')}${others} are` : `schedule ${names[0]} is`
+  const problem = {
+    code: 'SCHEDULES_BEHIND',
+    alert: 'GyreSchedulesBehind',
+    message: `the ${subject} more than a minute behind`,
+    effect: 'the runs that are due wait',
+    help: `check whether the runs are paused, slow or failing with gyre tasks list ${type}`,
+    urgent: true,
+    sinceMs: Math.max(...behind.map(lateMsOf)) - BEHIND_MS,
+  }
+  return [problem]
+}

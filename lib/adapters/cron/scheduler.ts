@@ -1,0 +1,181 @@
+import { badOption } from '../../base/error.js'
+import { setSharedInterval } from '../../base/shared-interval.js'
+import { type EntityStore, type RegisteredEntities, entities } from '../../entities/index.js'
+import { clockLeadMs } from '../../entities/internal.js'
+import type { Cluster } from '../../index.js'
+import { HostDocuments } from './host-documents.js'
+import { ScheduleEntity, type ScheduleEnv, type ScheduleSummary } from './schedule-entity.js'
+import { type ListedSchedule, clusterReport, isSummary, typeReport } from './schedule-status.js'
+import { type Timing, isSameTiming, isTiming } from './timing.js'
+
+/** The entity type of all schedules. One type for each schedule would need a ring for each schedule. */
+const TYPE = 'gyre:schedules'
+const TICK_MS = 1_000
+/** How long before its due time a schedule is reviewed, and how often that review is repeated. */
+const REVIEW_MS = 5_000
+/** The most schedules of one member. It keeps the member's documents far below the size limit of a request. */
+const MAX_SCHEDULES = 10_000
+
+type Job = (context: { dueAt: number; signal: AbortSignal }) => unknown
+
+/**
+ * Hosts the schedules on one member. During a deploy, and in a cluster of different services, the owner of a
+ * schedule may not declare that schedule. The hosts therefore exchange their declarations, and each owner
+ * reviews those of its entities that disagree with them. The owners publish the results for the status.
+ *
+ * Runs depend only on the alarm and the task of an entity. The review before a due time restores an entity
+ * that has been lost or deleted.
+ */
+export class Scheduler implements ScheduleEnv {
+  readonly store: EntityStore
+  readonly type: RegisteredEntities<ScheduleEntity>
+  private readonly cluster: Cluster
+  private readonly jobs = new Map<string, Job>()
+  private readonly declarations: HostDocuments<Timing>
+  private readonly summaries: HostDocuments<ScheduleSummary>
+  /** The schedules whose summaries may be out of date. */
+  private readonly stale = new Set<string>()
+  /** The schedules that were reviewed recently, with the earliest time of their next routine review. */
+  private readonly delayed = new Map<string, number>()
+  private readonly reviewing = new Set<string>()
+  /** The wall time until which no schedule needs a review, so that idle schedules cost nothing. */
+  private idleUntil = 0
+
+  constructor(cluster: Cluster, store: EntityStore) {
+    const canRunTask = (name: string): boolean => this.jobs.has(name)
+    this.cluster = cluster
+    this.store = store
+    this.type = entities(cluster, TYPE, ScheduleEntity, { store, env: this, canRunTask })
+    const { ring } = this.type
+    const { peers } = ring
+    const wake = (): void => void (this.idleUntil = 0)
+    this.declarations = new HostDocuments({
+      peers,
+      topic: 'schedules.declarations',
+      isValid: isTiming,
+      changed: wake,
+    })
+    this.summaries = new HostDocuments({
+      peers,
+      topic: 'schedules.summaries',
+      isValid: isSummary,
+      changed: () => {},
+    })
+    const refresh = ({ slots }: { readonly slots: readonly number[] }): void => {
+      const included = new Set(slots)
+      for (const name of this.names()) if (included.has(ring.slotOf(name))) this.changed(name)
+    }
+    ring.on('acquire', refresh).on('invalidate', refresh).on('change', wake)
+    const closers = [
+      setSharedInterval(peers.clock, TICK_MS, () => this.tick()),
+      cluster.addStatus(() => clusterReport(TYPE, this.list(), this.now)),
+      cluster.addStatus(() => typeReport(TYPE, this.list(), this.now)),
+      this.declarations.close,
+      this.summaries.close,
+    ]
+    ring.once('closed', () => closers.forEach((close) => close()))
+  }
+
+  /** @throws GyreError `BAD_OPTION` */
+  declare(name: string, timing: Timing, job: Job): void {
+    const context = `schedule "${name}"`
+    if (this.jobs.has(name))
+      throw badOption(`${context} is already declared; give each schedule its own name`)
+    if (this.jobs.size >= MAX_SCHEDULES) {
+      const advice = 'use an entity with an alarm for each of many keys'
+      throw badOption(`${context}: this member already has ${MAX_SCHEDULES} schedules; ${advice}`)
+    }
+    this.jobs.set(name, job)
+    this.declarations.set(name, timing)
+    this.changed(name)
+  }
+
+  // The following members implement `ScheduleEnv`.
+
+  get knowsAllHosts(): boolean {
+    return this.declarations.isComplete
+  }
+
+  get clockLeadMs(): number {
+    return clockLeadMs(this.cluster, TYPE)
+  }
+
+  timingsOf(name: string): Timing[] {
+    return this.declarations.all.flatMap((document) => document.get(name) ?? [])
+  }
+
+  runJob(name: string, dueAt: number, signal: AbortSignal): unknown {
+    return (this.jobs.get(name) as Job)({ dueAt, signal })
+  }
+
+  changed(name: string): void {
+    this.stale.add(name)
+    this.idleUntil = 0
+  }
+
+  private get now(): number {
+    return this.type.ring.peers.clock.wallMs() - this.clockLeadMs
+  }
+
+  private names(): Set<string> {
+    return new Set(this.declarations.all.flatMap((document) => [...document.keys()]))
+  }
+
+  private tick(): void {
+    const { members } = this.type.ring.peers
+    this.declarations.tick(members)
+    this.summaries.tick(members)
+    // A call of a leaving member would delay the leave, and the next owner reviews the schedule anyway.
+    if (this.now >= this.idleUntil && this.cluster.phase !== 'leaving') this.reviewOwned()
+  }
+
+  private reviewOwned(): void {
+    const { stale, delayed, summaries, now } = this
+    const { ring } = this.type
+    for (const [name, until] of delayed) if (until <= ring.peers.clock.now()) delayed.delete(name)
+    this.idleUntil = Infinity
+    for (const name of new Set([...this.names(), ...summaries.own.keys(), ...stale])) {
+      if (ring.owner(name)?.member.isSelf !== true) {
+        stale.delete(name)
+        summaries.set(name, undefined)
+        continue
+      }
+      const reviewAt = this.reviewTimeOf(name)
+      this.idleUntil = Math.min(this.idleUntil, reviewAt)
+      const mayReview = !this.reviewing.has(name) && (stale.has(name) || !delayed.has(name))
+      if (reviewAt <= now && mayReview) void this.review(name)
+    }
+  }
+
+  private reviewTimeOf(name: string): number {
+    const summary = this.summaries.own.get(name)
+    if (summary === undefined || this.stale.has(name)) return 0
+    const isDeclared = this.timingsOf(name).some((one) => isSameTiming(one, summary.timing))
+    return isDeclared ? summary.nextAt - REVIEW_MS : 0
+  }
+
+  private async review(name: string): Promise<void> {
+    this.stale.delete(name)
+    this.reviewing.add(name)
+    try {
+      this.summaries.set(name, await this.type.get(name).review())
+    } catch {
+      // The type reports the cause. The summary is kept, so that the schedule is seen to fall behind.
+      this.stale.add(name)
+    }
+    this.reviewing.delete(name)
+    this.delayed.set(name, this.type.ring.peers.clock.now() + REVIEW_MS)
+    this.idleUntil = 0
+  }
+
+  private list(): ListedSchedule[] {
+    const { summaries } = this
+    const { all } = summaries
+    return [...this.names()].toSorted().map((name) => {
+      const owner = this.type.ring.owner(name)?.member
+      const summary =
+        (owner && summaries.of(owner.id)?.get(name)) ?? all.find((one) => one.has(name))?.get(name)
+      return { name, summary, isOwn: owner?.isSelf === true }
+    })
+  }
+}

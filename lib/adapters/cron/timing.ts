@@ -1,0 +1,87 @@
+import { Cron, CronPattern } from 'croner'
+import { badOption, errorMessage } from '../../base/error.js'
+import { formatValue } from '../../base/option-validation.js'
+
+/** The part of a schedule's declaration that decides when its job runs. */
+export interface Timing {
+  readonly expression: string
+  readonly timezone: string
+  readonly missed: 'all' | 'latest'
+}
+
+/** A seventh field would name years, so that a valid program could later be refused for having no times. */
+const MODE = '5-or-6-parts'
+/** Summer time removes the last hour of a day in these zones, and croner then skips the times of that hour. */
+const LATE_GAP_ZONES = /Godthab|Nuuk|Scoresbysund/i
+
+export function isSameTiming(one: Timing, other: Timing): boolean {
+  return (
+    one.expression === other.expression &&
+    one.timezone === other.timezone &&
+    one.missed === other.missed
+  )
+}
+
+/** Returns the first due time after `after`, or Infinity if there is none. */
+export function nextTime(timing: Timing, after: number): number {
+  return parse(timing)(after)
+}
+
+/** Returns the latest due time up to `until`. `first` must be a due time that is not after `until`. */
+export function latestTime(timing: Timing, first: number, until: number): number {
+  const next = parse(timing)
+  // A long outage can span millions of times, so the search halves the interval.
+  let [found, end] = [first, until]
+  while (next(found) <= end) {
+    const middle = Math.floor((found + end) / 2)
+    const time = next(middle)
+    if (time <= end) found = time
+    else end = middle
+  }
+  return found
+}
+
+/** @throws GyreError `BAD_OPTION` */
+export function checkTiming(context: string, timing: Timing): void {
+  const { expression, timezone } = timing
+  const expect = (expected: string, value: unknown, reason?: string): Error => {
+    const details = reason === undefined ? '' : ` (${reason})`
+    return badOption(`${context}: expected ${expected}, got ${formatValue(value)}${details}`)
+  }
+  if (typeof expression !== 'string' || expression.includes(':'))
+    throw expect("a cron expression such as '0 3 * * *'", expression)
+  if (!isTimeZone(timezone)) throw expect("a timezone such as 'Europe/Berlin'", timezone)
+  let first: number
+  try {
+    first = nextTime(timing, Date.now())
+  } catch (error) {
+    throw expect("a cron expression such as '0 3 * * *'", expression, errorMessage(error))
+  }
+  if (first === Infinity) throw expect('a cron expression whose date exists', expression)
+  if (!LATE_GAP_ZONES.test(timezone)) return
+  const { hour } = new CronPattern(expression, undefined, { mode: MODE })
+  if (hour[23] && hour.includes(0)) {
+    const problem = `the hour after 23:00 is missing once a year in ${timezone}, so a run would be lost`
+    throw badOption(`${context}: ${problem}; choose another hour, or use UTC`)
+  }
+}
+
+function isTimeZone(timeZone: unknown): boolean {
+  try {
+    return typeof timeZone === 'string' && Boolean(new Intl.DateTimeFormat('en', { timeZone }))
+  } catch {
+    return false
+  }
+}
+
+function parse({ expression, timezone }: Timing): (after: number) => number {
+  // With this rule, a list of fixed times such as `30 2,14 * * *` survives daylight saving time too.
+  const cron = new Cron(expression, { timezone, mode: MODE, fixedTimeRule: 'no-wildcard' })
+  return (after) => cron.nextRun(new Date(after))?.getTime() ?? Infinity
+}
+
+/** Validates a timing that another member has sent. */
+export function isTiming(value: unknown): value is Timing {
+  const { expression, timezone, missed } = Object(value)
+  return [expression, timezone, missed].every((one) => typeof one === 'string')
+}
