@@ -4,7 +4,10 @@ import { type ApiItem, exportNamed } from './public-api.js'
 import { ts } from './typescript.js'
 
 const SECTIONS: readonly (readonly [title: string, names: string])[] = [
-  ['Start a simulation', 'simulate simulation Simulation ServiceIncident SimError SimErrorCode'],
+  [
+    'Start a simulation',
+    'simulate simulation Simulation ServiceIncident Omission SimError SimErrorCode',
+  ],
   ['The world', 'SimulatedWorld Memory'],
   ['Nodes', 'SimulatedNode Disk WebHandler'],
   ['The database', 'SimulatedDatabase WriteOptions'],

@@ -3,10 +3,10 @@ export const EXIT = {
   pass: 0,
   safety: 1,
   /**
-   * The result is inconclusive. Either a sweep never reached a required situation, or `shrink` was
-   * given a run that does not fail.
+   * The result is inconclusive, because a run has done less than its test has requested, a sweep has never
+   * reached a required situation or fault, or `shrink` was given a run that does not fail.
    */
-  unknown: 2,
+  incomplete: 2,
   liveness: 3,
   /** The run is not deterministic: repeating it produced a different trace. */
   chance: 4,

@@ -25,7 +25,7 @@ export function mergeCommand(
     )
   }
   const shards = files.map((file) => readSweepReport(file))
-  const [{ scenario, seeds, shard, sometimes, expect, budget }] = shards
+  const [{ scenario, seeds, shard, sometimes, namedFaults, expect, budget }] = shards
   const count = Number(shard.split('/')[1])
   shards.forEach((one, i) => {
     const isSame =
@@ -58,6 +58,7 @@ export function mergeCommand(
     cpuSeconds: shards.reduce((sum, one) => sum + one.cpuSeconds, 0),
     interrupted: shards.some(({ interrupted }) => interrupted),
     sometimes,
+    namedFaults,
     met: [...new Set(shards.flatMap(({ met }) => met))].toSorted(),
     expect,
     budget,

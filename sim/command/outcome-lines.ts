@@ -4,7 +4,6 @@ import type { RunEventRecorder } from '../report/run-event-recorder.js'
 import { logExcerpt } from '../simulate/run-log.js'
 import { summaryOf } from '../report/summary.js'
 import { failuresOf, formatFinding } from '../runs/failures.js'
-import { runWarnings } from '../runs/fault-coverage.js'
 import { formatFaultCount, formatMeasured, tokenOf, type Outcome } from '../runs/outcome.js'
 import { prepareReplay } from '../runs/token-file.js'
 import { EXIT } from './exit-codes.js'
@@ -38,21 +37,16 @@ export function outcomeLines(outcome: Outcome, recorder?: RunEventRecorder): str
     ...logLines(outcome),
     ...figureLines(outcome),
     `  ${events} events, trace ${hash}${met.length > 0 ? `, ${met.length} situations covered` : ''}`,
-    ...(recorder === undefined ? [] : runWarnings(outcome, recorder.faultSpans)).map(warningLine),
     ...(violations.length > 0
       ? [`  to reproduce: ${prepareReplay(tokenOf(outcome))}`]
       : ['  pass']),
   ]
 }
 
-export function warningLine(warning: string): string {
-  return `  warning: ${printable(warning)}`
-}
-
-/** Formats the end of a simulation's log, if the run or one of its processes has failed. */
+/** Formats the end of a simulation's log, if the run has failed. */
 export function logLines({ log, violations: [first] }: Outcome): string[] {
-  if (log === undefined || (first ?? log.earlyFailure) === undefined) return []
-  return logExcerpt(log, first?.observer ?? -1).map((line) => `  ${line}`)
+  if (log === undefined || first === undefined) return []
+  return logExcerpt(log, first.observer).map((line) => `  ${line}`)
 }
 
 /**

@@ -41,5 +41,5 @@ export async function shrinkCommand(
       terminal.out(line)
     terminal.out(`  to reproduce: ${prepareReplay(token)}`)
   }
-  return failed ? exitCodeOf(outcome) : EXIT.unknown
+  return failed ? exitCodeOf(outcome) : EXIT.incomplete
 }

@@ -2,7 +2,7 @@ import { availableParallelism } from 'node:os'
 import { type Terminal, parseIntegerFlag } from '../../lib/terminal/index.js'
 import { SimError } from '../plans/sim-error.js'
 import { writeSweep } from '../report/outputs.js'
-import { totalFaults, coverageWarnings } from '../runs/fault-coverage.js'
+import { totalFaults } from '../runs/fault-coverage.js'
 import { runJobs } from '../runs/worker-pool.js'
 import type { SweepReport, RunSummary, SweepJob } from '../runs/sweep.js'
 import { MAX_SEED, type SimFlags } from './flags.js'
@@ -49,6 +49,7 @@ export async function sweepCommand(
     cpuSeconds: (user + system) / 1e6,
     interrupted: stop.aborted && swept.length < ours.length,
     sometimes: target.sometimes,
+    namedFaults: target.namedFaults,
     met: [...new Set(swept.flatMap((one) => one.met))].toSorted(),
     expect: target.expect,
     budget: target.budget,
@@ -72,11 +73,11 @@ export function reportSweep(
   terminal: Terminal,
 ): number {
   const evaluation = evaluateSweep(report, wanted)
-  const { unmet, spent } = evaluation
-  const [faults, warnings] = [totalFaults(report.runs), coverageWarnings(report.runs)]
+  const { unmet, missedFaults, spent } = evaluation
+  const faults = totalFaults(report.runs)
   // The JSON of a million runs approaches the maximum length of a string.
   const needsJson = flags.json || flags.result !== undefined
-  const json = needsJson ? JSON.stringify({ ...report, unmet, spent, faults, warnings }) : ''
+  const json = needsJson ? JSON.stringify({ ...report, unmet, spent, faults, missedFaults }) : ''
   writeSweep(flags, json, report, evaluation)
   if (flags.json) terminal.out(json)
   else for (const line of reportLines(report, evaluation)) terminal.out(line)

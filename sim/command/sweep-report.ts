@@ -2,7 +2,7 @@ import { printable } from '../../lib/base/printable.js'
 import type { Violation } from '../checks/index.js'
 import { formatBudgetResult, spentOf } from '../runs/budget.js'
 import { formatLocation, ruleOf } from '../runs/failures.js'
-import { coverageWarnings, describeCoverage } from '../runs/fault-coverage.js'
+import { describeCoverage, describeMissedKind, missedKinds } from '../runs/fault-coverage.js'
 import {
   failedRunsByCheck,
   type FailedRun,
@@ -12,7 +12,6 @@ import {
 } from '../runs/sweep.js'
 import { prepareReplay } from '../runs/token-file.js'
 import { EXIT } from './exit-codes.js'
-import { warningLine } from './outcome-lines.js'
 import { plainText } from '../simulate/plain-text.js'
 
 /** Maximum number of failed runs to print. Each one is shown with its replay command. */
@@ -23,11 +22,15 @@ const MAX_FAILED_RUNS_SHOWN = 10
  * were requested.
  */
 export function evaluateSweep(report: SweepReport, wanted: number): SweepEvaluation {
-  const { interrupted, sometimes, met, budget, runs, shard } = report
+  const { interrupted, sometimes, namedFaults, met, budget, runs, shard } = report
   const isWhole = shard.endsWith('/1')
   const unmet = isWhole ? sometimes.filter((situation) => !met.includes(situation)) : []
   const figures = runs.map((run) => run.figures)
-  return { unmet, spent: isWhole && !interrupted ? spentOf(budget, figures) : [], wanted }
+  const isFinished = isWhole && !interrupted
+  // A failure ends its run, so the faults that it has prevented are no sign of a weak test.
+  const hasPassed = isFinished && runs.every(({ verdict }) => verdict === 'pass')
+  const missedFaults = hasPassed && namedFaults ? missedKinds(runs, namedFaults) : []
+  return { unmet, missedFaults, spent: isFinished ? spentOf(budget, figures) : [], wanted }
 }
 
 /**
@@ -36,7 +39,7 @@ export function evaluateSweep(report: SweepReport, wanted: number): SweepEvaluat
  */
 export function sweepExitCode(
   { interrupted, runs }: SweepReport,
-  { unmet, spent }: SweepEvaluation,
+  { unmet, missedFaults, spent }: SweepEvaluation,
 ): number {
   const has = (verdict: RunSummary['verdict']): boolean =>
     runs.some((one) => one.verdict === verdict)
@@ -44,13 +47,13 @@ export function sweepExitCode(
   if (has('safety')) return EXIT.safety
   if (has('liveness')) return EXIT.liveness
   if (has('gate') || spent.some(({ ok }) => !ok)) return EXIT.gate
-  return unmet.length > 0 ? EXIT.unknown : EXIT.pass
+  return has('incomplete') || unmet.length + missedFaults.length > 0 ? EXIT.incomplete : EXIT.pass
 }
 
 /** Formats the result of a sweep for the terminal. */
 export function reportLines(
   report: SweepReport,
-  { unmet, spent, wanted }: SweepEvaluation,
+  { unmet, missedFaults, spent, wanted }: SweepEvaluation,
 ): string[] {
   const { runs, cpuSeconds } = report
   const checks = failedRunsByCheck(report)
@@ -62,7 +65,6 @@ export function reportLines(
   return [
     `${runs.length} of ${wanted} runs, ${failed.length} failed, ${cpuSeconds.toFixed(1)} CPU s, ${rate}`,
     ...describeCoverage(runs).map((line) => `  ${printable(line)}`),
-    ...coverageWarnings(runs).map(warningLine),
     ...[...checks].flatMap(([check, alike]) => {
       const count = alike.length === 1 ? '1 run' : `${alike.length} runs`
       const head = `  FAILED ${check} in ${count}: ${ruleOf(check)}`
@@ -71,6 +73,7 @@ export function reportLines(
     ...(more > 0 ? [`  and ${more} more`] : []),
     ...spent.map((one) => `  ${formatBudgetResult(one)}`),
     ...unmet.map((situation) => `  required situation never occurred: ${situation}`),
+    ...missedFaults.map((kind) => `  FAILED: ${printable(describeMissedKind(kind))}`),
   ]
 }
 

@@ -100,7 +100,10 @@ export interface FaultTrigger {
    * @default 1
    */
   readonly nth?: number | undefined
-  /** How long the fault waits before it is skipped. By default, it waits until `durationMs`. */
+  /**
+   * How long the fault waits before it is skipped. By default, it waits until `durationMs`, and the run fails
+   * if no write has matched.
+   */
   readonly withinMs?: number | undefined
 }
 
@@ -117,8 +120,8 @@ export interface Fault {
   readonly forMs?: number | undefined
   /**
    * If true, the fault lasts until the membership views have settled. The views are settled once
-   * they have stayed unchanged for three times the longest suspicion timeout. In `simulate`, the
-   * fault lasts 30 s instead.
+   * they have stayed unchanged for three times the longest suspicion timeout. Only a scenario
+   * accepts this field.
    */
   readonly untilSettled?: boolean | undefined
   /**

@@ -67,7 +67,3 @@ export function failedChecks(
     })
     .join('')
 }
-
-export function warningOf(warning: string): string {
-  return `<p class="warning"><b>Warning:</b> ${escapeXml(warning)}.</p>`
-}

@@ -1,14 +1,13 @@
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { formatFigure, formatTime, FIGURES, isWithinLimit } from '../plans/figures.js'
-import { runWarnings } from '../runs/fault-coverage.js'
 import { formatMeasured, formatFaultCount, tokenOf, type Outcome } from '../runs/outcome.js'
 import { replayInstructions } from '../runs/token-file.js'
 import { causalDiagram } from './causal-diagram.js'
 import { chartsOf } from './charts.js'
 import { escapeXml } from './escape-xml.js'
 import { logTable } from './log-table.js'
-import { commandOf, failedChecks, pageOf, scriptOf, warningOf } from './page.js'
+import { commandOf, failedChecks, pageOf, scriptOf } from './page.js'
 import type { MessageRecorder } from './message-recorder.js'
 import { MAX_RINGS, ringsByUrgency } from './ownership-summary.js'
 import { ringTimeline } from './ring-timeline.js'
@@ -77,7 +76,6 @@ export function runPage(
     body: [
       isWell ? '' : failureSection(outcome, timelines[0]?.[0]),
       `<p class="lead">${summaryOf(outcome, recorder).map(escapeXml).join('<br>')}</p>`,
-      ...runWarnings(outcome, recorder.faultSpans).map(warningOf),
       ...timelines.map(sectionOf),
       zoomControls(charts.health.length + charts.traffic.length > 0),
       ...output.map(sectionOf),

@@ -38,7 +38,6 @@ button { font: inherit; font-size: .85rem; padding: .15rem .6rem; }
 .log .event { position: sticky; top: 0; background: var(--lane); font-weight: 600; }
 .log .process { font-weight: 600; } .log td:nth-child(2) { color: var(--node); }
 .n0 { --node: var(--c0); } .n1 { --node: var(--c1); } .n2 { --node: var(--c2); } .n3 { --node: var(--c3); }
-.warning { border-left: .4rem solid var(--suspect); padding-left: .6rem; overflow-wrap: anywhere; }
 .bad { color: var(--faulty); }
 .figure { display: grid; grid-template-columns: minmax(0, 18rem) minmax(0, 1fr); gap: .2rem 1.5rem;
   padding: .7rem 0; border-bottom: 1px solid var(--line); font-size: .9rem; }

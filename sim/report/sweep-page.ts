@@ -1,7 +1,7 @@
 import { formatFigure, FIGURES } from '../plans/figures.js'
 import { formatBudgetResult, type BudgetResult } from '../runs/budget.js'
 import { formatLocation, ruleOf } from '../runs/failures.js'
-import { coverageWarnings, describeCoverage } from '../runs/fault-coverage.js'
+import { describeCoverage, describeMissedKind } from '../runs/fault-coverage.js'
 import {
   failedRunsByCheck,
   type FailedRun,
@@ -11,7 +11,7 @@ import {
 import { replayInstructions } from '../runs/token-file.js'
 import { suite, type TestCase } from './exports.js'
 import { escapeXml } from './escape-xml.js'
-import { commandOf, pageOf, warningOf } from './page.js'
+import { commandOf, pageOf } from './page.js'
 import { plainText } from '../simulate/plain-text.js'
 
 /**
@@ -30,17 +30,18 @@ const [WIDTH, HEIGHT] = [600, 48]
  */
 export function sweepPage(report: SweepReport, evaluation: SweepEvaluation): string {
   const { scenario, seeds, runs } = report
-  const { wanted, spent, unmet } = evaluation
+  const { wanted, spent, unmet, missedFaults } = evaluation
   const checks = failedRunsByCheck(report)
   const above = spent.filter(({ ok }) => !ok)
-  const isWell = checks.size + above.length + unmet.length === 0 && runs.length === wanted
   const alarms = [
     ...[...checks].map(([check, failed]) => failedRuns(check, failed)),
     ...above.map((one) => `<p>${escapeXml(formatBudgetResult(one))}</p>`),
     ...unmet.map(
       (situation) => `<p>A required situation never occurred: ${escapeXml(situation)}.</p>`,
     ),
+    ...missedFaults.map((kind) => `<p>Inconclusive: ${escapeXml(describeMissedKind(kind))}.</p>`),
   ]
+  const isWell = alarms.length === 0 && runs.length === wanted
   const alarm = `<section id="failed" class="alarm"><h2>What failed</h2>${alarms.join('\n')}</section>`
   // Metrics that have a limit are listed first.
   const isBound = (name: string): boolean => {
@@ -55,7 +56,6 @@ export function sweepPage(report: SweepReport, evaluation: SweepEvaluation): str
     body: [
       `<p class="lead">${escapeXml(describeSweep(report, evaluation))}</p>`,
       ...describeCoverage(runs).map((line) => `<p>${escapeXml(line)}.</p>`),
-      ...coverageWarnings(runs).map(warningOf),
       alarms.length > 0 ? alarm : '',
       `<section id="figures"><h2>Distribution of the measurements</h2>${figures.join('\n')}</section>`,
       situations(report),
@@ -180,8 +180,9 @@ function situations({ met }: SweepReport): string {
  * Renders a sweep as JUnit XML, with one test case per seed and one per condition on the whole
  * sweep.
  */
-export function sweepJunit(report: SweepReport, { spent, unmet, wanted }: SweepEvaluation): string {
+export function sweepJunit(report: SweepReport, evaluation: SweepEvaluation): string {
   const { scenario, runs } = report
+  const { spent, unmet, missedFaults, wanted } = evaluation
   const seeds = runs.map(({ seed, first, token }): TestCase => {
     const name = `${scenario} seed ${seed}`
     if (first === undefined || token === undefined) return { name }
@@ -199,11 +200,15 @@ export function sweepJunit(report: SweepReport, { spent, unmet, wanted }: SweepE
       failure: { rule: 'a required situation never occurred', details },
     }
   })
+  const missed = missedFaults.map((kind): TestCase => {
+    const failure = { rule: 'a requested fault never happened', details: describeMissedKind(kind) }
+    return { name: `${scenario} injects: ${kind}`, failure }
+  })
   const rest = wanted - runs.length
   const unfinished = { rule: `interrupted: ${rest} of ${wanted} runs are missing`, details: '' }
   const end = rest > 0 ? [{ name: `${scenario} completes all runs`, failure: unfinished }] : []
   const virtualMs = runs.reduce((sum, one) => sum + one.virtualMs, 0)
-  return suite('gyre sim', [...seeds, ...budget, ...missing, ...end], virtualMs)
+  return suite('gyre sim', [...seeds, ...budget, ...missing, ...missed, ...end], virtualMs)
 }
 
 /**

@@ -4,6 +4,7 @@ import { CHECK_DESCRIPTIONS, type Violation } from '../checks/index.js'
  * Descriptions of the failures that do not come from the simulator's safety and liveness checks.
  */
 const OTHER_RULES: Readonly<Record<string, string>> = {
+  complete: 'the run does everything that its test has requested',
   gate: 'every measurement stays within the limit that the scenario sets',
   repeat: 'the same seed gave different runs',
   test: 'the test or one of its processes threw an error',

@@ -3,16 +3,16 @@ import type { LimitTimer } from '../checks/limit-timer.js'
 import { FIGURES, formatFigure, isWithinLimit, NEVER_MS } from '../plans/figures.js'
 import type { InjectedFault } from '../simulate/faults/injected-faults.js'
 import type { RunLog } from '../simulate/run-log.js'
-import type { Gap } from '../simulate/world/usage-warnings.js'
 import type { Plan } from '../plans/plan.js'
 import type { RunMeasurements } from './run-measurements.js'
 import { encodeToken } from './token.js'
 
 /**
  * The overall result of a run. `gate` means that all safety and liveness checks passed, but a
- * metric with a limit exceeded that limit or was not measured.
+ * metric with a limit exceeded that limit or was not measured. `incomplete` means that a simulation has
+ * done less than its test has requested.
  */
-export type Verdict = 'pass' | 'safety' | 'liveness' | 'gate'
+export type Verdict = 'pass' | 'safety' | 'liveness' | 'gate' | 'incomplete'
 
 /** The result of one simulated run. */
 export interface Outcome {
@@ -43,8 +43,6 @@ export interface Outcome {
   readonly measures: RunMeasurements
   /** @internal The faults that the code of a simulation has injected in addition to its plan. */
   readonly injected?: readonly InjectedFault[]
-  /** @internal The ways in which a simulation has done less than its test has asked for. */
-  readonly gaps?: readonly Gap[]
   /** @internal A scenario has no log. */
   readonly log?: RunLog | undefined
 }

@@ -1,6 +1,6 @@
 import type { Violation } from '../checks/index.js'
 import type { Fault, Plan } from '../plans/plan.js'
-import { TEST } from './module-run.js'
+import { COMPLETE, TEST } from './module-run.js'
 import { perform } from './perform.js'
 import { JobRunner, runIsolated } from './job-runner.js'
 import type { RunSummary } from './sweep.js'
@@ -87,7 +87,7 @@ class PlanShrinker {
    * not mistaken for the same failure.
    */
   async begin(): Promise<void> {
-    if (this.check !== TEST && this.check !== 'gate') return
+    if (![TEST, COMPLETE, 'gate'].includes(this.check)) return
     this.what = this.failureIn(await this.violations(this.best))
   }
 

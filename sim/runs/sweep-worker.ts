@@ -1,4 +1,3 @@
-import { redirectUsageWarnings } from '../simulate/world/usage-warnings.js'
 import { HAS_NODE_INTERNALS } from '../sockets/node-internals.js'
 import { UnloadableError } from './module-run.js'
 import { serveParent } from './subordinate.js'
@@ -29,14 +28,9 @@ export type SweepWorkerMessage =
   | { readonly unloadable: string }
   | SweepResponse
 
-export interface SweepWarning {
-  readonly warning: string
-  readonly code: string
-}
-
 let cleaner: ThreadCleaner | undefined
 
-const post: (message: SweepWorkerMessage | SweepWarning) => void = serveParent(
+const post: (message: SweepWorkerMessage) => void = serveParent(
   async ({ job, cleans, preload }: SweepRequest) => {
     if (preload !== undefined) (await import(preload)).registerSelfTests()
     if (cleans && HAS_NODE_INTERNALS) cleaner ??= new ThreadCleaner()
@@ -53,5 +47,4 @@ const post: (message: SweepWorkerMessage | SweepWarning) => void = serveParent(
     }
   },
 )
-redirectUsageWarnings((warning, code) => post({ warning, code }))
 post('ready')

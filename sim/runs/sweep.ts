@@ -45,6 +45,11 @@ export interface SweepReport {
   readonly sometimes: readonly string[]
   readonly met: readonly string[]
   /**
+   * The kinds of fault that the test has named, each of which must happen in at least one run. Without this
+   * field, the sweep may miss any kind.
+   */
+  readonly namedFaults?: readonly string[] | undefined
+  /**
    * Upper limits on the metrics of each run. The field is missing from result files written by
    * early versions.
    */
@@ -60,6 +65,8 @@ export interface SweepReport {
 export interface SweepEvaluation {
   /** The required situations that did not occur in any run. */
   readonly unmet: readonly string[]
+  /** The requested kinds of fault that did not happen in any run. */
+  readonly missedFaults: readonly string[]
   readonly spent: readonly BudgetResult[]
   /** Number of runs that were requested. */
   readonly wanted: number

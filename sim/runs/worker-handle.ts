@@ -1,11 +1,6 @@
 import { UnloadableError } from './module-run.js'
 import { type Subordinate, type SubordinateKind, startSubordinate } from './subordinate.js'
-import type {
-  SweepRequest,
-  SweepResponse,
-  SweepWarning,
-  SweepWorkerMessage,
-} from './sweep-worker.js'
+import type { SweepRequest, SweepResponse, SweepWorkerMessage } from './sweep-worker.js'
 import type { SweepJob } from './sweep.js'
 import { encodeToken } from './token.js'
 
@@ -17,14 +12,6 @@ const LOAD_TIMEOUT_MS = 30_000
 
 type WorkerEvent = SweepWorkerMessage | 'exit' | { readonly error: unknown }
 
-const warnedCodes = new Set<string>()
-
-/** Every seed repeats the mistakes of its simulation. */
-function warnOnce({ warning, code }: SweepWarning): void {
-  if (!warnedCodes.has(code)) process.emitWarning(warning, { code })
-  warnedCodes.add(code)
-}
-
 /** Sends runs to one thread or process, one at a time, and enforces their time limit. */
 export class WorkerHandle {
   state: 'starting' | 'ready' | 'stopped' = 'starting'
@@ -33,10 +20,7 @@ export class WorkerHandle {
 
   constructor(kind: SubordinateKind) {
     this.worker = startSubordinate(kind, new URL('./sweep-worker.js', import.meta.url))
-    this.worker.on('message', (message: SweepWorkerMessage | SweepWarning) => {
-      if (typeof message === 'object' && 'warning' in message) warnOnce(message)
-      else this.receive?.(message)
-    })
+    this.worker.on('message', (message: SweepWorkerMessage) => this.receive?.(message))
     this.worker.on('error', (error: unknown) => this.receive?.({ error }))
     this.worker.on('exit', () => {
       this.state = 'stopped'

@@ -39,7 +39,7 @@ export const CALLBACKS: readonly string[] = [
 export interface FaultablePrograms extends Faultable {
   misbehave(index: number, fault: ResolvedFault): () => void
   weight(index: number, fault: ResolvedFault): () => void
-  deploy(nodes: readonly number[], gapMs: number): () => void
+  deploy(nodes: readonly number[], gapMs: number, mustFinish: boolean): () => void
 }
 
 /** The faults that affect one message. By default, that is the next message to a store. */
@@ -111,12 +111,16 @@ export const PROGRAM_FAULTS: Readonly<Record<ProgramFault, FaultSpec>> = {
     },
   ),
   deploy: {
-    says: 'a rolling update starts; each process in turn receives SIGTERM, and SIGKILL after `graceMs` (30 s), and is replaced 1 s after its exit (only in `simulate`)',
+    says: 'a rolling update starts; each process in turn receives SIGTERM, and SIGKILL after `graceMs` (30 s), and is replaced 1 s after its exit; the update continues after `durationMs`, unless `forMs` cancels it (only in `simulate`)',
     about: 'nodes',
     lasts: false,
     takes: DEPLOY,
     begin: (world: FaultablePrograms, fault) =>
-      world.deploy(nodesOf(fault), withDefaults(DEPLOY, fault).number('gap')),
+      world.deploy(
+        nodesOf(fault),
+        withDefaults(DEPLOY, fault).number('gap'),
+        fault.forMs === undefined,
+      ),
   },
   late: {
     says: 'one message, and what follows it on its connection, arrives when the fault ends, even if its sender has given up or died (only in `simulate`)',

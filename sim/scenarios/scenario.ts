@@ -89,6 +89,13 @@ export function planOf(scenario: Scenario, seed: number): Plan {
   const swarm = scenario.swarm === undefined ? [] : swarmFaults(scenario.swarm, nodes, seed)
   const faults = [...timed, ...swarm].toSorted((a, b) => a.atMs - b.atMs)
   checkNodes(scenario.name, nodes, faults)
+  const last = faults.at(-1)
+  if (last !== undefined && last.atMs > durationMs) {
+    throw new SimError(
+      'USAGE',
+      `${scenario.name}: the fault "${last.kind}" is planned for ${last.atMs} ms, but all faults end at ${durationMs} ms; increase durationMs`,
+    )
+  }
   const voters = new SeededRandomPicker(seed, -1, nodes).nodesOf(scenario.voters, 0)
   const rings = ring && { ring: { ...ring, ...(voters && { voters }) } }
   return { ...scenario.plan, ...rings, nodes, name: scenario.name, faults }

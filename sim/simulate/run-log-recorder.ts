@@ -42,7 +42,6 @@ class BoundedEntries {
 
 /** Observes a simulation from its start, and builds its log. */
 export class RunLogRecorder implements ActivityListener {
-  private earlyFailure: string | undefined
   private readonly world: SimulatedWorld
   private readonly faults: FaultRecorder<SimulatedWorld>
   /** The key is the span of a planned fault, or the injected fault itself. */
@@ -83,10 +82,7 @@ export class RunLogRecorder implements ActivityListener {
       if (instance.hostIsGone) this.addEvent(node, `the host of node ${node} crashes`)
       return
     }
-    const text = `node ${node} ${describeExit(instance)}`
-    this.addEvent(node, text)
-    const hasFailed = Boolean(instance.entry?.exitCode) || instance.fatalError !== undefined
-    if (hasFailed && !world.hasHadFault) this.earlyFailure ??= `${text} at ${world.now / 1_000} s`
+    this.addEvent(node, `node ${node} ${describeExit(instance)}`)
   }
 
   injected(fault: object): void {
@@ -123,7 +119,6 @@ export class RunLogRecorder implements ActivityListener {
       dropped: world.output.dropped + processEvents.dropped,
       droppedRequests: requests.dropped,
       hasEntryFiles: world.entries > 0,
-      earlyFailure: world.failure === undefined ? this.earlyFailure : undefined,
     }
   }
 

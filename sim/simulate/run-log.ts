@@ -16,8 +16,6 @@ export interface RunLog {
   readonly droppedRequests: number
   /** Only the output of entry files is captured. */
   readonly hasEntryFiles: boolean
-  /** Describes the first process that has failed before any fault, unless a process has failed the run. */
-  readonly earlyFailure: string | undefined
 }
 
 export interface LogEntry {

@@ -2,7 +2,9 @@ import { captureFrames } from './context/call-site.js'
 import type { Fault } from '../plans/plan.js'
 import type { SimulateOptions } from './world/simulate-options.js'
 import type { SimulatedWorld } from './world/simulated-world.js'
-import { warnIfNeverRun } from './world/usage-warnings.js'
+import { simulatePlan } from './simulate.js'
+import { simulationPlan } from './world/simulation-faults.js'
+import { runAtExitIfMain } from './unrun-simulations.js'
 
 /** A simulation that `gyre sim` can run with any seed. Create one with `simulation()`. */
 export interface Simulation {
@@ -19,7 +21,8 @@ export interface Simulation {
 
 /**
  * Defines a simulation that `gyre sim` can run with many seeds, replay and shrink. Make the result
- * the default export of a module. The arguments are the same as for `simulate`.
+ * the default export of a module. The arguments are the same as for `simulate`. If Node.js or its
+ * test runner runs that module directly, the simulation runs once before the process exits.
  *
  * @example
  * // Run with: gyre sim sweep recovery.sim.js --seeds 1..1000
@@ -30,7 +33,11 @@ export interface Simulation {
  * })
  */
 export function simulation(options: SimulateOptions, main: Simulation['main']): Simulation {
+  const defined: Simulation = { options, main }
   // The first two frames belong to `captureFrames` and to this function.
-  warnIfNeverRun(captureFrames()()[2] ?? '')
-  return { options, main }
+  runAtExitIfMain(captureFrames()()[2] ?? '', () => {
+    const { seed = 1 } = options
+    return simulatePlan(options, simulationPlan(options, seed, defined.faultsFor?.(seed)), main)
+  })
+  return defined
 }

@@ -36,7 +36,6 @@ export interface TcpHost {
 
 interface TcpWorld extends SimulationKernel {
   readonly storeTrouble: LeaseStoreFaults
-  readonly warnings: { warnOfLoopbackServer(client: number, server: number, port: number): void }
   hostAt(index: number): TcpHost
 }
 
@@ -124,7 +123,7 @@ export class TcpStack {
   readonly network: TcpNetwork
   readonly connections: Set<TcpConnection> = new Set()
   private readonly listeners = new Map<string, TcpListener>()
-  /** The ports whose servers no other host could reach in production. */
+  /** The ports whose servers listen only on loopback, and therefore refuse other nodes. */
   private readonly loopbackPorts = new Set<number>()
   private portCount = 0
 
@@ -186,12 +185,10 @@ export class TcpStack {
     connection.connect(back, () => {
       const { tcp } = network.world.hostAt(server)
       if (tcp.isRestartingFor(host.index)) return undefined
-      const listener = tcp.listeners.get(tcp.keyOf(address, port))
       // The test may play a reverse proxy on the server's host.
       const isPeer = server !== host.index && !this.isTest && !tcp.isTest
-      if (listener && isPeer && tcp.loopbackPorts.has(port))
-        network.world.warnings.warnOfLoopbackServer(host.index, server, port)
-      return listener
+      if (isPeer && tcp.loopbackPorts.has(port)) return undefined
+      return tcp.listeners.get(tcp.keyOf(address, port))
     })
     return connection
   }

@@ -65,7 +65,7 @@ await simulate({ nodes: 7, seed: 1 }, async (world) => {
   await world.until(all(6), 5_000)
   const heal = world.partition([
     [0, 1, 2],
-    [3, 4, 5],
+    [3, 4, 5, 6],
   ])
   await world.until(all(3), 10_000)
   heal()

@@ -138,6 +138,5 @@ if (isSoak) {
     await t.rejects(jest({}, [], 'required.cjs'), 'Jest fails without the documented line')
     const { stderr } = await jest({}, ['--experimental-vm-modules'], 'imported.mjs')
     t.match(stderr, /Tests: +2 passed, 2 total/)
-    t.match(stderr, /node-0 started a real timer.*imported\.mjs:\d+/s, 'a real timer is reported')
   })
 }

@@ -27,7 +27,7 @@ const PROJECT = {
     import { simulation } from 'gyre/sim'
     const program = (node) => node.exec('service.cjs')
     const faults = ['store', 'kill', 'leave', 'restart', 'crash', 'step'].map((kind, i) => {
-      return { kind, atMs: 3_000 + 6_000 * i, forMs: 4_000, nodes: [i % 3] }
+      return { kind, atMs: 3_000 + 6_000 * i, forMs: kind === 'store' ? 4_000 : undefined, nodes: [i % 3] }
     })
     export default simulation({ nodes: 3, swarm: {}, faults, program }, async (world) => {
       createServer((request, response) => response.end('stored')).listen(80, 'db.test')

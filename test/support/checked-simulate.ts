@@ -1,15 +1,21 @@
 // test/typescript-hooks.mjs substitutes this module for the simulator's own, so that every simulation
 // in every test ends with a check for leaks and for violated invariants.
 import { violations } from '../../lib/base/invariant.js'
-import { simulate as simulateUnchecked } from '../../sim/simulate/simulate.js'
+import * as unchecked from '../../sim/simulate/simulate.js'
 import type { SimulatedWorld } from '../../sim/simulate/world/simulated-world.js'
 import { leaksOf } from './entity-leaks.js'
 
 /** The census cannot see a call that a handoff or a link holds, so such a call gets time to end. */
 const [PATIENCE_MS, POLL_MS] = [120_000, 250]
 
-export const simulate: typeof simulateUnchecked = (options, main) => {
-  return simulateUnchecked(options, async (world) => {
+export const simulate: typeof unchecked.simulate = (options, main) =>
+  unchecked.simulate(options, withLeakCheck(main)).finally(throwFirstViolation)
+
+export const simulatePlan: typeof unchecked.simulatePlan = (options, plan, main) =>
+  unchecked.simulatePlan(options, plan, withLeakCheck(main)).finally(throwFirstViolation)
+
+function withLeakCheck<T>(main: (world: SimulatedWorld) => Promise<T>): typeof main {
+  return async (world) => {
     const result = await main(world)
     const endsAt = world.now + PATIENCE_MS
     while (leaksIn(world).length > 0) {
@@ -17,7 +23,7 @@ export const simulate: typeof simulateUnchecked = (options, main) => {
       await world.sleep(POLL_MS)
     }
     return result
-  }).finally(throwFirstViolation)
+  }
 }
 
 /** A violation is the likely cause of any other error of its simulation, and so replaces that error. */

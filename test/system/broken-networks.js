@@ -47,6 +47,12 @@ const OTHER_FAULTS = new Set(['HANDLER_FAILED', 'BROKEN', 'SLOTS_LEFT', 'STATE_L
 
 const everyone = Array.from({ length: NODES }, (_, i) => i)
 
+/** The other nodes still reach both sides. */
+const cutsBetween = (one, other) => [
+  { kind: 'cut', from: one, to: other },
+  { kind: 'cut', from: other, to: one },
+]
+
 /**
  * Returns the network faults, keyed by name. The seed selects the affected members. For each fault,
  * at least one of the members listed in `concerned` must report the cause.
@@ -59,9 +65,9 @@ function networksOf(seed) {
   const one = (seed + 2) % NODES
   const joint = (seed + 1) % NODES
   const rest = everyone.filter((i) => i !== joint)
-  const halves = { kind: 'partition', groups: [rest.slice(0, 2), rest.slice(2)] }
+  const halves = cutsBetween(rest.slice(0, 2), rest.slice(2))
   return {
-    'one link': { fault: { kind: 'partition', groups: [[a], [b]] }, concerned: [a, b] },
+    'one link': { fault: cutsBetween([a], [b]), concerned: [a, b] },
     'one way': { fault: { kind: 'cut', from: [b], to: [a] }, concerned: [a, b] },
     'UDP blocked at one': {
       fault: { kind: 'noudp', from: [one], with: { ways: 'both' } },
@@ -119,7 +125,7 @@ class Cell {
       program: (node) => this.member(node),
       checks: false,
       durationMs: 1e6,
-      faults: [{ ...network.fault, atMs: moment.faultMs }],
+      faults: [network.fault].flat().map((fault) => Object.assign({ atMs: moment.faultMs }, fault)),
     }
     return simulate(options, (world) => this.watch(world))
   }

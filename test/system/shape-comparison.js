@@ -16,7 +16,8 @@ const COUNTS = ['false deaths', 'lost slots']
 
 /** Returns the measurements of one plan by name. A time that never ends counts as the whole run. */
 export function measure({ simulate }, plan, seed) {
-  const { nodes, profile, network, faults, durationMs } = plan
+  const { nodes, profile, faults, durationMs } = plan
+  const network = { ...plan.network, ...(plan.network.sites === 1 && { siteLatency: undefined }) }
   const options = { nodes, seed, profile, network, faults, durationMs, checks: false }
   return simulate(options, async (world) => {
     const clusters = await Promise.all(plan.members.map((traits, i) => world.join(i, traits)))

@@ -1,8 +1,11 @@
-import { type Endpoint, isLoopback } from '../../base/endpoint.js'
+import { type Endpoint, endpointOf, isLoopback } from '../../base/endpoint.js'
 import { OptionError } from '../../base/error.js'
 import type { Transport } from '../../network/transport/index.js'
-import type { Settings } from './cluster-options.js'
+import type { AddressOption } from './address-option.js'
+import { type ClusterOptions, type Settings, resolveSettings } from './cluster-options.js'
 
+/** The host names and interfaces that stand for loopback on every machine. */
+const LOOPBACK_NAME = /^(lo0?|(.*\.)?localhost|ip6-loopback|ip6-localhost|Loopback .*|::1\/128)$/i
 const RISK = 'join the cluster, read its data and take over its work'
 
 /**
@@ -24,6 +27,26 @@ export function rejectWithoutKeys(settings: Settings, exposure: string | undefin
       " create a key with 'npx gyre keygen cluster.key' and give it to every member, or set" +
       " unencrypted: 'allow' (--unencrypted allow) if you trust every host that can reach this member",
   )
+}
+
+/**
+ * Rejects the options with which a real member would not start. The simulator calls this function before
+ * it replaces the addresses. It cannot resolve names, so it assumes that other names are network addresses.
+ *
+ * @throws GyreError `BAD_OPTION`, `BAD_ID`, `BAD_ENDPOINT`
+ */
+export function checkRealOptions(options: ClusterOptions): void {
+  const settings = resolveSettings(options)
+  settings.discovery.lookupControl?.abort()
+  rejectWithoutKeys(settings, exposureAt('listens on', settings.bind))
+  rejectWithoutKeys(settings, exposureAt('advertises', settings.advertise))
+}
+
+function exposureAt(verb: string, address: AddressOption | undefined): string | undefined {
+  if (address === undefined || LOOPBACK_NAME.test(address.host)) return undefined
+  const { kind, host, port } = address
+  const endpoint = kind === 'ip' ? endpointOf(host, port) : `${host}:${port}`
+  return isLoopback(endpoint) ? undefined : `${verb} ${endpoint}`
 }
 
 /** Returns the warning for a member that has keys, but also accepts members that have none. */

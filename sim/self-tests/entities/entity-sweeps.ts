@@ -49,7 +49,7 @@ const services = new WeakMap<SimulatedNode, Run['service']>()
 /** Returns a simulation whose nodes serve the run that `runOf` creates. */
 export function shipped(
   says: string,
-  options: Pick<SimulateOptions, 'nodes' | 'durationMs' | 'limitMs' | 'checks'>,
+  options: Pick<SimulateOptions, 'nodes' | 'durationMs' | 'limitMs' | 'checks' | 'allow'>,
   runOf: (world: SimulatedWorld) => Run,
 ): NamedSimulation {
   const program = (node: SimulatedNode): Promise<void> => {
@@ -94,7 +94,8 @@ export function procedureCheck(planOf: (seed: number) => ProcedurePlan): NamedSi
 export function streamingCheck(events?: readonly StreamingEvent[]): NamedSimulation {
   return shipped(
     'a task replays its output once, contains its stray errors, and waits only after repeated crashes',
-    { nodes: STREAMING_NODES, limitMs: HOUR_MS },
+    // The run itself judges which errors may end a process.
+    { nodes: STREAMING_NODES, limitMs: HOUR_MS, allow: ['failed-processes'] },
     (world) => new StreamingRun(world, events),
   )
 }
@@ -160,7 +161,8 @@ const MEMORY: NamedSimulation = {
 export function isolationCheck(planOf: (seed: number) => IsolationPlan): NamedSimulation {
   return shipped(
     `misbehaving entities cost other keys neither data nor latency (seeds 1 to ${ISOLATION_CASES})`,
-    { nodes: ISOLATION_NODES, limitMs: 2 * HOUR_MS, checks: false },
+    // The run itself counts the processes that exit.
+    { nodes: ISOLATION_NODES, limitMs: 2 * HOUR_MS, checks: false, allow: ['failed-processes'] },
     (world) => new IsolationRun(world, planOf(world.seed)),
   )
 }

@@ -3,6 +3,7 @@ import type { ClusterRing, ClusterRingOptions, SlotContext } from '../../../lib/
 import { History } from '../../histories/history.js'
 import { COUNTER, unexplained } from '../../histories/linearizable.js'
 import { type SimulatedWorld } from '../../simulate/world/simulated-world.js'
+import { DEFAULT_SWARM } from '../../simulate/world/simulate-options.js'
 import { simulate } from '../../simulate/simulate.js'
 import type { SimulatedNode } from '../../simulate/world/simulated-node.js'
 import * as E from './experiment.js'
@@ -123,7 +124,8 @@ async function recordHistory(
       return Buffer.from(String(await add(String(key), Number(Buffer.from(body)))))
     })
   }
-  const options = { nodes: NODES, seed, program, swarm: { faults: 5 }, durationMs }
+  const swarm = { faults: 5, untilMs: Math.min(DEFAULT_SWARM.untilMs, durationMs) }
+  const options = { nodes: NODES, seed, program, swarm, durationMs }
   return simulate(options, async (world) => {
     const history = new History<number, number>(() => world.time / 1_000)
     await world.sleep(START_MS)

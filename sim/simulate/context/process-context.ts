@@ -1,6 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Cluster, ClusterOptions } from '../../../lib/cluster/index.js'
 import type { Globals } from '../../exec/global-view.js'
+import type { Omission } from '../world/simulate-options.js'
 import type { TcpStack } from '../../sockets/tcp-network.js'
 
 /** Real work that a process has requested. */
@@ -46,6 +47,12 @@ export interface EntryContext {
   uncaught(error: unknown, isRejection: boolean, failsTest: boolean): void
 }
 
+/** The simulation to which a process belongs. */
+export interface RunningSimulation {
+  allows(omission: Omission): boolean
+  fail(error: unknown): void
+}
+
 /**
  * The virtual clock, timers, random numbers and network that replace the real ones for simulated
  * code.
@@ -54,7 +61,7 @@ export interface ProcessContext {
   /** The name used in error messages, such as `node-2` or `the test`. */
   readonly name: string
   /** The same object for a test and all its processes. */
-  readonly simulation: object
+  readonly simulation: RunningSimulation
   readonly tcp: TcpStack
   readonly entry?: EntryContext | undefined
   /** The functions to call when the process ends. The test function has no process. */

@@ -3,7 +3,7 @@ import { SimError } from '../../plans/sim-error.js'
 import { type TcpHost, type TcpNetwork, TcpStack } from '../../sockets/tcp-network.js'
 import type { SimulationKernel } from '../../world/simulation-kernel.js'
 import { EPOCH_SECONDS } from '../../world/world-options.js'
-import { type ProcessContext, runIn } from '../context/process-context.js'
+import { type ProcessContext, type RunningSimulation, runIn } from '../context/process-context.js'
 import { fetchError, SimulatedHttp } from './simulated-http.js'
 import { ignoreIfUnhandled } from '../context/stray-errors.js'
 import type { UserProcess } from './user-process.js'
@@ -25,14 +25,18 @@ export class TestHost implements ProcessContext, TcpHost {
   readonly refuses = false
   readonly index: number
   readonly tcp: TcpStack
-  readonly simulation: SimulationKernel
+  readonly simulation: SimulationKernel & RunningSimulation
   readonly alive = true
   private readonly http: SimulatedHttp
   private readonly instances: readonly UserProcess[]
   private readonly drawCounts = [0, 0]
 
-  constructor(network: TcpNetwork, instances: readonly UserProcess[]) {
-    this.simulation = network.world
+  constructor(
+    simulation: TestHost['simulation'],
+    network: TcpNetwork,
+    instances: readonly UserProcess[],
+  ) {
+    this.simulation = simulation
     this.index = network.world.nodes
     this.instances = instances
     this.tcp = new TcpStack(this, network)

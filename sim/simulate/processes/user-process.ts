@@ -20,7 +20,12 @@ import { NEVER } from '../context/never.js'
 import type { SimulatedDatabase } from './simulated-database.js'
 import { type TcpNetwork, TcpStack } from '../../sockets/tcp-network.js'
 import { refuse } from '../context/call-site.js'
-import { runIn, type EntryContext, type ProcessContext } from '../context/process-context.js'
+import {
+  runIn,
+  type EntryContext,
+  type ProcessContext,
+  type RunningSimulation,
+} from '../context/process-context.js'
 import { VirtualStream } from './virtual-stream.js'
 import { IMMEDIATE_MS } from '../replacements/virtual-timers.js'
 import { SimulatedHttp } from './simulated-http.js'
@@ -71,7 +76,7 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
   cluster: Cluster | undefined
   /** This process's client for the simulated database. It is created on first use. */
   store: SimulatedDatabase | undefined
-  private readonly fabric: SimulationKernel
+  private readonly fabric: SimulationKernel & RunningSimulation
   /** The current process instance of every node, by node index. */
   private readonly instances: readonly UserProcess[]
   private receiver: Receiver | undefined
@@ -89,7 +94,7 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
 
   constructor(
     index: number,
-    fabric: SimulationKernel,
+    fabric: SimulationKernel & RunningSimulation,
     instances: readonly UserProcess[],
     node: NodeState,
   ) {
@@ -109,7 +114,7 @@ export class UserProcess implements Transport, Runtime, SocketHost, ProcessConte
     this.http = new SimulatedHttp(this, fabric, (host) => this.processWithHost(host)?.http)
   }
 
-  get simulation(): object {
+  get simulation(): RunningSimulation {
     return this.fabric
   }
 

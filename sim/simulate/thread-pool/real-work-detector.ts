@@ -27,7 +27,7 @@ export function takeRealImmediates(simulation: object): boolean {
 
 /**
  * Watches the async resources that simulated code creates. In a process that runs an entry file, most
- * real work becomes a job of that process. Any other real work or real timer causes a warning.
+ * real work becomes a job of that process. Any other real work or real timer is reported.
  */
 export function detectRealWork(): void {
   markSynchronousCalls()

@@ -1,10 +1,13 @@
+import { SimError } from '../../plans/sim-error.js'
 import { userFrames } from '../context/call-site.js'
 import { type ProcessContext, runOutside } from '../context/process-context.js'
+import { orAllow } from '../world/omissions.js'
 
 const MESSAGES: Record<Kind, string> = {
   timer:
     'started a real timer, which the simulator cannot control, because the timer function was obtained before the simulation started; ' +
-    "call the global setTimeout, or import the module's default export and call timers.setTimeout()",
+    "call the global setTimeout, or import the module's default export and call timers.setTimeout()" +
+    orAllow('real-timers'),
   work:
     'started asynchronous work outside the simulator, such as file access, compression or cryptography; ' +
     'virtual time does not wait for that work, so requests may time out and the seed may not repeat; ' +
@@ -19,14 +22,21 @@ type Kind = 'timer' | 'work' | 'order'
 
 const warned = new Set<Kind>()
 
-/** Warns once per simulation of each kind of work that the simulator cannot control. */
+/**
+ * Reports each kind of work that the simulator cannot control, once per simulation. A timer fails the run,
+ * because it misses its virtual time. Other work still finishes, so it causes only a warning.
+ */
 export function warnOfRealWork(kind: Kind, context: ProcessContext, frames: string[]): void {
   if (context.entry !== undefined && kind !== 'order') context.entry.hasRealWork = true
   if (warned.has(kind)) return
   warned.add(kind)
-  const code = kind === 'timer' ? 'GYRE_REAL_TIMER' : 'GYRE_REAL_WORK'
+  const message = `${context.name} ${MESSAGES[kind]}`
   const detail = userFrames(context, frames).join('\n')
-  runOutside(() => process.emitWarning(`${context.name} ${MESSAGES[kind]}`, { code, detail }))
+  const { simulation } = context
+  if (kind !== 'timer')
+    runOutside(() => process.emitWarning(message, { code: 'GYRE_REAL_WORK', detail }))
+  else if (!simulation.allows('real-timers'))
+    simulation.fail(new SimError('INCOMPLETE', `${message}\n${detail}`))
 }
 
 export function hasWarnedOf(kind: Kind): boolean {

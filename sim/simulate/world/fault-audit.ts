@@ -6,12 +6,11 @@ import {
   hadEffect,
 } from '../faults/fault-descriptions.js'
 import { FaultRecorder } from '../faults/fault-recorder.js'
-import { cutOff, exceeds, labelOf } from './plan-gaps.js'
+import { orAllow } from './omissions.js'
 import type { RollingDeployer } from './rolling-deployer.js'
-import type { Gap } from './usage-warnings.js'
 import type { UserProcessManager } from './user-process-manager.js'
+import { labelOf } from './written-plan.js'
 
-const skipped = (message: string): Gap => ({ code: 'GYRE_FAULT_SKIPPED', message })
 /** A plan is copied and shortened on its way to a run, so its faults lose their identity. */
 const keyOf = ({ kind, atMs }: Fault): string => `${kind} ${atMs}`
 
@@ -37,19 +36,25 @@ export class FaultAudit {
     world.observe(this.recorder)
   }
 
-  /** Finds the faults that were not due yet when the test finished. */
-  *earlyEndGaps(): Generator<Gap> {
-    const { now } = this.world
-    const missed = this.planned.find(({ atMs }) => now < atMs && atMs <= this.durationMs)
-    if (missed === undefined) return
-    yield skipped(
-      `the test ended at ${now} ms, before ${labelOf(missed)}; send requests until world.now reaches durationMs, and then await world.healed()`,
-    )
+  /** Describes the part of the plan that was not due yet when the test finished, if there is one. */
+  findEarlyEnd(): string | undefined {
+    const { now, nodes } = this.world
+    const missed = this.planned.find(({ atMs }) => this.isPending(atMs) && atMs <= this.durationMs)
+    const { unreplaced } = this.deployer
+    if (missed === undefined && unreplaced.length === 0) return undefined
+    const next = missed
+      ? labelOf(missed)
+      : `a deploy had replaced ${describeNodes(unreplaced, nodes)}`
+    return `the test ended at ${now} ms, before ${next}; send requests until the last fault, and then await world.healed()${orAllow('early-end')}`
   }
 
-  /** Checks only the faults that a user has written, because random faults often miss. */
-  *gapsOf(written: readonly Fault[]): Generator<Gap> {
-    const keys = new Set(written.map(keyOf))
+  /**
+   * Describes the first written fault that has not happened as written, if there is one. Random faults
+   * often miss, so only a sweep checks them.
+   */
+  findMissedFault(written: readonly Fault[]): string | undefined {
+    if (written.length === 0) return undefined
+    const originals = new Map(written.map((fault) => [keyOf(fault), fault]))
     const plan = { ...EMPTY_PLAN, faults: this.planned }
     const applied = new Map<object, AppliedFault>(
       appliedFaults(this.recorder.faultSpans, { plan }).map((one) => [
@@ -57,35 +62,39 @@ export class FaultAudit {
         one,
       ]),
     )
-    const dueMs = Math.min(this.world.now, this.durationMs)
+    const hasRandomFaults = this.planned.some((fault) => !originals.has(keyOf(fault)))
     for (const fault of this.planned) {
-      if (!keys.has(keyOf(fault)) || fault.atMs > dueMs) continue
-      const begun = applied.get(fault)
-      if (begun !== undefined) yield* this.shortfalls(fault, begun)
-      // A trigger with a time limit is meant to be skipped if no write matches.
-      else if (fault.atMs < this.world.now && fault.trigger?.withinMs === undefined)
-        yield skipped(
-          `${labelOf(fault)} never began, because no write matched its trigger; check the trigger, or set its withinMs if the fault is optional`,
-        )
+      const original = originals.get(keyOf(fault))
+      if (original === undefined || this.isPending(fault.atMs)) continue
+      const problem = this.problemOf(original, applied.get(fault), hasRandomFaults)
+      if (problem !== undefined) return `${labelOf(fault)} ${problem}${orAllow('missed-faults')}`
     }
+    return undefined
   }
 
-  private *shortfalls(fault: Fault, begun: AppliedFault): Generator<Gap> {
-    const { durationMs } = this
-    const { kind, atMs, forMs } = fault
-    const { fromMs } = begun.faultSpan
-    const label = labelOf(fault)
-    const left = kind === 'deploy' && forMs === undefined && this.deployer.cancelled.get(fromMs)
-    if (left) {
-      const nodes = describeNodes(left, this.world.nodes)
-      yield cutOff(`${label} has yet to replace ${nodes}`, durationMs)
-    } else if (!hadEffect(begun)) {
-      const remedy = kind === 'majorities' ? 'list more nodes' : 'check which processes run then'
-      yield skipped(`${label} had no effect; ${remedy}`)
-    } else if (begun.fault.planned && Number(forMs) < durationMs - atMs) {
-      // `planGaps` cannot know how long a trigger waits.
-      if (exceeds(forMs, durationMs - fromMs))
-        yield cutOff(`${label} was triggered at ${fromMs} ms to last ${forMs} ms`, durationMs)
+  /** The events of the plan precede the test's timers, but a test can finish before the first event. */
+  private isPending(atMs: number): boolean {
+    return this.world.events === 0 || this.world.time < Math.round(1_000 * atMs)
+  }
+
+  private problemOf(
+    fault: Fault,
+    begun: AppliedFault | undefined,
+    hasRandomFaults: boolean,
+  ): string | undefined {
+    const { kind, forMs = Infinity, trigger } = fault
+    if (begun === undefined) {
+      // A trigger with a time limit is meant to be skipped if no write matches.
+      if (trigger?.withinMs !== undefined) return undefined
+      return 'never began, because no write matched its trigger; check the trigger, set its withinMs to make the fault optional'
     }
+    if (!hadEffect(begun)) {
+      if (kind === 'majorities') return 'had no effect; list more nodes'
+      // A random fault may have stopped or started the process first, which only a sweep can judge.
+      return hasRandomFaults ? undefined : 'had no effect; check which processes run then'
+    }
+    const { fromMs } = begun.faultSpan
+    if (forMs === Infinity || fromMs + Number(forMs) <= this.durationMs) return undefined
+    return `was triggered at ${fromMs} ms to last ${forMs} ms, but all faults end at ${this.durationMs} ms; increase durationMs`
   }
 }

@@ -120,8 +120,8 @@ export class ProcessFaultInjector implements FaultyWorld, FaultablePrograms {
     this.withdraw(index)
   }
 
-  deploy(nodes: readonly number[], gapMs: number): () => void {
-    return this.deployer.deploy(nodes, gapMs)
+  deploy(nodes: readonly number[], gapMs: number, mustFinish: boolean): () => void {
+    return this.deployer.deploy(nodes, gapMs, mustFinish)
   }
 
   stall(index: number, ms: number): void {

@@ -8,37 +8,45 @@ export const REPLACE_MS = 1_000
 export class RollingDeployer {
   /** Whether a process has been asked to stop, and its replacement has not started yet. */
   isReplacing = false
-  /** The nodes that a cancelled deploy has not replaced, by the time of its start. */
-  readonly cancelled: Map<number, readonly number[]> = new Map()
+  /** For each deploy that must finish, the nodes that it has yet to stop. */
+  private readonly queues: { left: readonly number[] }[] = []
   private readonly world: UserProcessManager
 
   constructor(world: UserProcessManager) {
     this.world = world
   }
 
-  /** Returns a function that cancels the replacements that have not started yet. */
-  deploy(nodes: readonly number[], gapMs: number): () => void {
+  /** The nodes that the deploys without a time limit have yet to stop. */
+  get unreplaced(): number[] {
+    return this.queues.flatMap(({ left }) => left).filter((node) => this.isService(node))
+  }
+
+  /** Returns a function that cancels the replacements that have not started yet, unless `mustFinish`. */
+  deploy(nodes: readonly number[], gapMs: number, mustFinish: boolean): () => void {
     const { world } = this
-    const isService = (node: number): boolean =>
-      !world.supervisor.finishedScripts.has(world.processAt(node))
     const fromMs = world.now
-    let left = [...nodes]
+    const queue = { left: nodes }
     let isWaiting = true
     const next = (): void => {
-      left = left.filter(isService)
-      if (left.length === 0) return
-      const isDegraded = nodes.some((node) => isService(node) && !world.processAt(node).alive)
+      const [node, ...rest] = queue.left.filter((one) => this.isService(one))
+      if (node === undefined) return void (queue.left = [])
+      const isDegraded = nodes.some((one) => this.isService(one) && !world.processAt(one).alive)
       if (this.isReplacing || isDegraded) return world.at(world.now + REPLACE_MS, next)
       if (isWaiting) for (const one of world.observers.deploying) one.deploying(fromMs)
       isWaiting = false
-      const [node] = left.splice(0, 1)
+      queue.left = rest
       this.replace(node, () => world.at(world.now + gapMs, next))
     }
+    if (mustFinish) this.queues.push(queue)
     next()
     return () => {
-      const spared = left.splice(0).filter(isService)
-      if (spared.length > 0) this.cancelled.set(fromMs, spared)
+      if (!mustFinish) queue.left = []
     }
+  }
+
+  private isService(node: number): boolean {
+    const { world } = this
+    return !world.supervisor.finishedScripts.has(world.processAt(node))
   }
 
   private replace(node: number, done: () => void): void {

@@ -1,5 +1,6 @@
 import { draw } from '../../network/draw.js'
-import { others, type Fault, type FaultTrigger } from '../../plans/plan.js'
+import { others, type Fault, type FaultKind, type FaultTrigger } from '../../plans/plan.js'
+import { SimError } from '../../plans/sim-error.js'
 import { GRACE_MS, RESTART_MS } from '../processes/entry-supervisor.js'
 import { drawGlitches, type MessageIncident } from './glitches.js'
 import { REPLACE_MS } from './rolling-deployer.js'
@@ -9,7 +10,7 @@ const PURPOSE = 0x73657276
 /** The mean time per fault. Seeds vary, because some bugs need overlapping faults and others calm. */
 const INTERVAL_MS = 5_000
 const MIN_FAULT_MS = 500
-const DEFAULT_FOR_MS = 20_000
+export const DEFAULT_FOR_MS = 20_000
 const MAX_TRIGGER_WAIT_MS = 3_000
 /** Without `outage`, a restarted process gets this long to recover before another process exits. */
 const RECOVERY_MS = 5_000
@@ -127,6 +128,12 @@ export const INCIDENTS: Readonly<Record<Exclude<ServiceIncident, MessageIncident
   },
 }
 
+/** The kinds of fault that are forms of one incident, so that a sweep needs only one of them. */
+export const ALTERNATIVE_KINDS: readonly (readonly FaultKind[])[] = [
+  ['partition', 'isolate'],
+  ['bridge', 'cut', 'reject', 'refuse'],
+]
+
 /** Generates the faults of `swarm: { mix: 'service' }`, sorted by start time. */
 export function serviceFaults(options: SimulateOptions, seed: number): Fault[] {
   const { nodes, swarm = {}, durationMs = DURATION_MS, graceMs = GRACE_MS } = options
@@ -138,6 +145,7 @@ export function serviceFaults(options: SimulateOptions, seed: number): Fault[] {
     untilMs = Math.max(fromMs, durationMs - 2 * marginMs),
     forMs = DEFAULT_FOR_MS,
   } = swarm
+  if (count > 0 || swarm.glitches) checkProgram(options)
   const incidents = incidentsOf(options, seed)
   const faults = Array.from({ length: incidents.length === 0 ? 0 : count }, (_, i): Fault => {
     let drawn = 0
@@ -156,7 +164,8 @@ export function serviceFaults(options: SimulateOptions, seed: number): Fault[] {
         trigger: { on: oneOf(...targets), nth: oneOf(1, 2, 3, 4, 5, 6), withinMs },
       }),
     })
-    return { kind, atMs, ...rest }
+    // A random deploy ends with the other faults, even if it has not replaced every process.
+    return { kind, atMs, ...rest, ...(kind === 'deploy' && { forMs: durationMs - atMs }) }
   })
   if (swarm.glitches) {
     const period = { fromMs, untilMs, endMs: durationMs - marginMs, maxMs: MIN_FAULT_MS + forMs }
@@ -164,6 +173,18 @@ export function serviceFaults(options: SimulateOptions, seed: number): Fault[] {
   }
   faults.sort((a, b) => a.atMs - b.atMs)
   return swarm.without?.includes('outage') ? withoutOverlappingExits(faults, graceMs) : faults
+}
+
+function checkProgram({ program, swarm }: SimulateOptions): void {
+  const excluded: readonly string[] = swarm?.without ?? []
+  const impossible = Object.entries(INCIDENTS)
+    .filter(([name, { endsProcess }]) => endsProcess && !program && !excluded.includes(name))
+    .map(([name]) => name)
+  if (impossible.length === 0) return
+  throw new SimError(
+    'USAGE',
+    `the service mix cannot inject ${impossible.join(', ')}, because it cannot restart a process; set the program option, or list these incidents in swarm.without`,
+  )
 }
 
 /**
@@ -179,12 +200,12 @@ function incidentsOf(options: SimulateOptions, seed: number): Incident[] {
   return ranked.slice(0, count).map(({ incident }) => incident)
 }
 
-/** Returns false if the test excludes an incident, or lacks the nodes or the program for it. */
-function isAllowed({ nodes, program, swarm }: SimulateOptions, name: string): boolean {
+/** Returns false if the test excludes an incident, or lacks the nodes for it. */
+function isAllowed({ nodes, swarm }: SimulateOptions, name: string): boolean {
   const excluded: readonly string[] = swarm?.without ?? []
   const incidents: Partial<Record<string, Incident>> = INCIDENTS
-  const { endsProcess, minNodes = 1 } = incidents[name] ?? {}
-  return !excluded.includes(name) && nodes >= minNodes && !(endsProcess && !program)
+  const { minNodes = 1 } = incidents[name] ?? {}
+  return !excluded.includes(name) && nodes >= minNodes
 }
 
 /** Drops each fault that could end a process before the previous one has restarted and recovered. */

@@ -1,5 +1,6 @@
 import { inspect } from 'node:util'
 import {
+  checkRealOptions,
   joinIn,
   type Cluster,
   type ClusterOptions,
@@ -12,7 +13,6 @@ import {
   type SwimNodeOptions,
 } from '../../../lib/membership/core/index.js'
 import type { SafetyCheckRunner } from '../../checks/index.js'
-import type { NetworkOptions } from '../../network/network.js'
 import type { Fault, FaultKind } from '../../plans/plan.js'
 import { SimError } from '../../plans/sim-error.js'
 import { SimulatedMachine } from '../../world/simulated-machine.js'
@@ -27,7 +27,7 @@ import { type TcpHost, TcpNetwork } from '../../sockets/tcp-network.js'
 import { EntrySupervisor } from '../processes/entry-supervisor.js'
 import { TestHost } from '../processes/test-host.js'
 import { activityListeners } from '../context/activity-listener.js'
-import { runIn } from '../context/process-context.js'
+import { runIn, runOutside } from '../context/process-context.js'
 import { injectIntoCluster, injectIntoRing } from '../faults/faulty-callbacks.js'
 import { intercept } from '../faults/interception.js'
 import { CallbackFaultInjector } from '../faults/callback-fault-injector.js'
@@ -35,7 +35,8 @@ import type { SlotChecks } from '../monitors/slot-checks.js'
 import { InjectedFaults } from '../faults/injected-faults.js'
 import { InstrumentedSwimNode } from '../monitors/instrumented-swim-node.js'
 import { OwnershipMonitor } from '../monitors/ownership-monitor.js'
-import { UsageWarnings } from './usage-warnings.js'
+import type { Omission, SimulateOptions } from './simulate-options.js'
+import { checkDuration, checkWord } from './validate-options.js'
 
 const nothing = (): void => {}
 const SILENT_LOGGER = { info: nothing, warn: nothing, error: nothing }
@@ -69,8 +70,6 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
   readonly callbackFaults: CallbackFaultInjector[] = []
   /** @internal Only the public methods record faults, because the faults of a plan are observed. */
   readonly injected: InjectedFaults = new InjectedFaults(this)
-  /** @internal */
-  readonly warnings: UsageWarnings = new UsageWarnings(this.nodes)
   protected slotChecks: SlotChecks | undefined
   /** @internal */
   readonly rings: OwnershipMonitor
@@ -89,7 +88,9 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
   /** @internal */
   protected readonly tcpNetwork: TcpNetwork = new TcpNetwork(this)
   /** @internal */
-  protected readonly testHost: TestHost = new TestHost(this.tcpNetwork, this.instances)
+  protected readonly testHost: TestHost = new TestHost(this, this.tcpNetwork, this.instances)
+  private hasWarnedOfVoter = false
+  private readonly allowed: readonly Omission[]
   private readonly profile: ProfileName | undefined
   private readonly storeData = new SimulatedDatabaseContents()
   private readonly disks: Disk[] = []
@@ -99,16 +100,18 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
    */
   private readonly disksAtLastStart: ReadonlyMap<string, unknown>[] = []
 
-  protected constructor(options: {
-    readonly nodes: number
-    readonly seed: number
-    readonly profile?: ProfileName
-    readonly network?: NetworkOptions
-    readonly graceMs?: number
-  }) {
-    super({ ...options, datagramBytes: MAX_DATAGRAM_BYTES })
-    this.profile = options.profile
-    this.graceMs = options.graceMs
+  protected constructor({
+    nodes,
+    seed = 1,
+    profile,
+    network,
+    graceMs,
+    allow = [],
+  }: SimulateOptions) {
+    super({ nodes, seed, network, datagramBytes: MAX_DATAGRAM_BYTES })
+    this.allowed = allow
+    this.profile = profile
+    this.graceMs = graceMs
     this.rings = new OwnershipMonitor(this, (...found) => this.checks?.report(...found))
     for (let i = 0; i < this.nodes; i++) {
       const machine = new SimulatedMachine()
@@ -165,7 +168,7 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
     const driverOf: OwnershipDriverFactory = (deps, ring) => {
       // Only an entry file shows the options that the service uses in production.
       if (instance.entry && !options.snapshot && ring.settings.voters.includes(given.id))
-        this.warnings.warnOfMissingSnapshot(given.id, ring.name)
+        this.warnOfMissingSnapshot(given.id, ring.name)
       return this.rings.driverFactoryOf(index)(deps, ring)
     }
     const surroundings = {
@@ -222,11 +225,8 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
    * world.start(1)
    */
   start(index: number, memory: Memory = 'kept'): void {
+    checkWord('start: memory', memory, ['kept', 'synced', 'stale', 'lost'])
     this.record(this.instances[index]?.alive ? 'restart' : 'join', index, { with: { memory } })
-    if (!['kept', 'synced', 'stale', 'lost'].includes(memory)) {
-      const message = `start keeps the disk; expected one of kept, synced, stale, lost, got ${inspect(memory)}`
-      this.warnings.warnOfGaps([{ code: 'GYRE_IGNORED_OPTION', message }])
-    }
     this.boot(index, memory)
   }
 
@@ -248,6 +248,11 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
   /** @internal */
   get hasHadFault(): boolean {
     return this.hasHadPlannedFault || this.injected.all.length > 0
+  }
+
+  /** @internal */
+  allows(omission: Omission): boolean {
+    return this.allowed.includes(omission)
   }
 
   /** @internal */
@@ -295,7 +300,7 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
         'pause is an internal method; to pause a process, call world.stall(index, ms)',
       )
     }
-    this.warnings.checkDuration(kind, ms)
+    checkDuration(kind, ms)
     this.slotChecks?.disturb()
     const { machine } = this.instances[index]
     machine.frozenUntil = Math.max(machine.frozenUntil, this.time + Math.round(ms * 1_000))
@@ -313,9 +318,9 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
    * world.stepClock(0, -3_600)
    */
   stepClock(index: number, seconds: number): void {
+    checkDuration('stepClock', seconds, 'seconds')
     this.record('step', index, { with: { seconds: Number(seconds) } })
-    this.warnings.checkDuration('stepClock', seconds, 'seconds')
-    this.instances[index].machine.clock.wallOffsetSeconds += seconds
+    this.instances[index].machine.clock.wallOffsetSeconds += Number(seconds)
   }
 
   /**
@@ -420,11 +425,28 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
    * Handles a `joinCluster` call from a simulated process. Options and seed addresses that refer to
    * the real network are dropped, so that production code runs unchanged.
    */
-  private joinAs(index: number, { seeds = [], ...given }: ClusterOptions): Promise<Cluster> {
+  private joinAs(index: number, options: ClusterOptions): Promise<Cluster> {
+    try {
+      // Only an entry file shows the options that the service uses in production.
+      if (this.instances[index].entry) runOutside(() => checkRealOptions(options))
+    } catch (error) {
+      return Promise.reject(error)
+    }
+    const { seeds = [], ...given } = options
     const known = seeds.filter((seed) => this.instances.some(({ endpoint }) => endpoint === seed))
     const all = { ...given, ...(known.length > 0 && { seeds: known }) }
     const own = Object.entries(all).filter(([name]) => !REAL_NETWORK_OPTIONS.has(name))
     return this.join(index, Object.fromEntries(own))
+  }
+
+  /** gyre starts such a voter in production too, so the simulation continues. */
+  private warnOfMissingSnapshot(voter: string, ring: string): void {
+    if (this.hasWarnedOfVoter) return
+    this.hasWarnedOfVoter = true
+    const message =
+      `the voter "${voter}" of ring "${ring}" has no snapshot file, so it forgets its votes in a restart; ` +
+      'set the snapshot option of joinCluster to a file on persistent storage'
+    runOutside(() => process.emitWarning(message, { code: 'GYRE_NO_SNAPSHOT' }))
   }
 
   /**
@@ -463,5 +485,6 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
     // process reads.
     this.disks[index] = new Map(this.disks[index])
     this.ended(index)
+    if (wasAlive) this.supervisor.checkExit(this.instances[index])
   }
 }

@@ -1,15 +1,18 @@
 import { inspect } from 'node:util'
 import { type NamesOf, checkOptionNames, didYouMean } from '../../../lib/base/option-validation.js'
+import { checkGraceMs } from '../../exec/exec-options.js'
+import { latencyUs } from '../../network/latency.js'
 import type { NetworkOptions } from '../../network/network.js'
 import type { Fault, FaultTrigger } from '../../plans/plan.js'
 import { SimError } from '../../plans/sim-error.js'
 import { FAULTS } from '../../scenarios/faults.js'
 import { FRAGMENT, MESSAGE_KINDS } from '../../scenarios/program-faults.js'
 import { MESSAGE_INCIDENTS } from './glitches.js'
+import { OMISSIONS } from './omissions.js'
 import { INCIDENTS } from './service-mix.js'
-import type { RandomFaults } from './simulate-options.js'
+import { type RandomFaults, SIMULATE_NAMES, type SimulateOptions } from './simulate-options.js'
 
-// Validates the fault and network options of `simulate`. Without validation, a misspelt name would
+// Validates the options of `simulate`. Without validation, a misspelt name would
 // silently disable a fault.
 
 const NETWORK: NamesOf<NetworkOptions> = {
@@ -45,19 +48,44 @@ const FAULT: NamesOf<Fault> = {
 const TRIGGER: NamesOf<FaultTrigger> = { on: true, text: true, nth: true, withinMs: true }
 
 /**
- * Validates the `network` option.
+ * Validates all options except for `faults` and `swarm`.
  *
  * @throws SimError `USAGE` for an invalid value, or GyreError `BAD_OPTION` for an unknown name
  */
-export function checkNetwork(network: NetworkOptions): void {
+export function checkOptions(options: SimulateOptions): void {
+  checkOptionNames(SIMULATE_NAMES, options)
+  const { nodes, seed = 1, network, graceMs, checks, slotChecks, allow = [] } = options
+  if (!Number.isInteger(nodes) || nodes < 1 || nodes > 1_000)
+    reject('nodes', 'an integer from 1 to 1000', nodes)
+  if (!Number.isInteger(Number(seed))) reject('seed', 'an integer', seed)
+  for (const name of ['durationMs', 'limitMs'] as const) checkDuration(name, options[name] ?? 0)
+  if (network !== undefined) checkNetwork(network)
+  checkGraceMs(graceMs)
+  if (slotChecks === true && checks === false)
+    throw new SimError('USAGE', 'slotChecks has no effect with checks: false; remove one of them')
+  if (!Array.isArray(allow)) reject('allow', "an array, such as ['early-end']", allow)
+  for (const omission of allow) checkWord('allow', omission, OMISSIONS)
+}
+
+/** A numeric string, such as the value of an environment variable, works like a number. */
+export function checkDuration(what: string, value: number, unit: string = 'milliseconds'): void {
+  if (Number.isNaN(Number(value))) reject(what, `a number of ${unit}`, value)
+}
+
+function checkNetwork(network: NetworkOptions): void {
   checkOptionNames(NETWORK, network, 'network')
   checkRate('network.loss', network.loss ?? 0)
   for (const name of ['latency', 'siteLatency'] as const) {
-    const latency: unknown = network[name]
-    if (latency === undefined || (typeof latency === 'object' && latency !== null)) continue
-    const sentence = `network.${name}: expected an object such as { kind: 'constant', ms: 20 }, got ${String(latency)}`
-    throw new SimError('USAGE', sentence)
+    const latency = network[name]
+    if (latency === undefined) continue
+    if (Object(latency) !== latency || Number.isNaN(latencyUs(latency, 0.5, 0.5)))
+      reject(`network.${name}`, "an object such as { kind: 'constant', ms: 20 }", latency)
   }
+  if (network.siteLatency !== undefined && (network.sites ?? 1) === 1)
+    throw new SimError(
+      'USAGE',
+      'network.siteLatency has no effect with one site; set network.sites',
+    )
 }
 
 /**
@@ -68,6 +96,11 @@ export function checkNetwork(network: NetworkOptions): void {
 export function checkedSwarm(swarm: RandomFaults): RandomFaults {
   checkOptionNames(SWARM, swarm, 'swarm')
   checkWord('swarm.mix', swarm.mix ?? 'protocol', ['protocol', 'service'])
+  const { faults, fromMs, untilMs, forMs } = swarm
+  for (const [name, value = 0] of Object.entries({ faults, fromMs, untilMs, forMs })) {
+    if (!Number.isFinite(value) || value < 0)
+      reject(`swarm.${name}`, 'a non-negative number', value)
+  }
   if (swarm.mix === 'service') checkServiceMix(swarm)
   else if (swarm.without !== undefined || swarm.glitches) {
     const name = swarm.glitches ? 'glitches' : 'without'
@@ -131,15 +164,7 @@ export function checkNode(what: string, node: number, nodes: number): void {
   )
 }
 
-function checkServiceMix({
-  kinds,
-  glitches = false,
-  without = [],
-  faults,
-  fromMs,
-  untilMs,
-  forMs,
-}: RandomFaults): void {
+function checkServiceMix({ kinds, glitches = false, without = [] }: RandomFaults): void {
   if (kinds !== undefined) {
     throw new SimError(
       'USAGE',
@@ -150,10 +175,6 @@ function checkServiceMix({
   if (!Array.isArray(without)) reject('swarm.without', "an array, such as ['outage']", without)
   const incidents = [...Object.keys(INCIDENTS), ...MESSAGE_INCIDENTS]
   for (const name of without) checkWord('swarm.without', name, incidents)
-  for (const [name, value = 0] of Object.entries({ faults, fromMs, untilMs, forMs })) {
-    if (!Number.isFinite(value) || value < 0)
-      reject(`swarm.${name}`, 'a non-negative number', value)
-  }
 }
 
 function checkTrigger({ kind }: Fault, trigger: FaultTrigger): void {
@@ -180,7 +201,7 @@ function checkFragment({ with: given }: Fault): void {
   }
 }
 
-function checkWord(what: string, word: string, known: readonly string[]): void {
+export function checkWord(what: string, word: string, known: readonly string[]): void {
   if (!known.includes(word)) reject(what, `one of ${known.join(', ')}`, word)
 }
 

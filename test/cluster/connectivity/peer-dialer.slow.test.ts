@@ -88,7 +88,9 @@ t.test('a member is reached', async (t) => {
       const clusters = await world.joinAll()
       for (const one of clusters) one.handle('who', () => bytes(one.id))
       const halves = [clusters.slice(0, 10), clusters.slice(11)]
-      world.partition(halves.map((half) => half.map((one) => clusters.indexOf(one))))
+      const [left, right] = halves.map((half) => half.map((one) => clusters.indexOf(one)))
+      world.cut(left, right)
+      world.cut(right, left)
       const asked = halves[1].map(({ id }) => clusters[0].request(id, 'who', bytes('')))
       const answers = await Promise.all(asked)
       t.same(
@@ -167,7 +169,7 @@ t.test('when TCP is blocked', async (t) => {
     'for one member, it reports the fault and gives up its slots until TCP works again',
     async (t) => {
       await inNetwork(
-        [{ ...notcp, from: [3], forMs: 55_000 }],
+        [{ ...notcp, from: [3], forMs: 40_000 }],
         async (world, clusters, told) => {
           countsOf(clusters)
           const carrier = { release: () => bytes('state'), acquire: () => {} }

@@ -232,7 +232,7 @@ for (let seed = 1; seed <= rounds(10, 1); seed++) {
         const zone = running.filter((at) => at % 3 === 0)
         const others = running.filter((at) => !zone.includes(at))
         fleet.cutOff = new Set(zone)
-        const heal = world.partition([zone, others])
+        const heal = world.partition([zone, range(world.nodes).filter((at) => !zone.includes(at))])
         await world.sleep(70_000)
         await formed(others)
         fleet.cutOff.clear()

@@ -191,7 +191,7 @@ async function startApart(world: World, emptyMs: number): Promise<Deployment> {
 /** Cuts off `api-2` while all pods move to new addresses, and returns its old process. */
 async function deployDuringCut(world: World, side: Deployment) {
   const { cluster } = side.pods[2]
-  const heal = world.partition([[2], [0, 1, 3, 4, 5]])
+  const heal = world.partition([[2], [0, 1, 3, 4, 5, 6, 7, 8, 9]])
   await world.sleep(40_000)
   for (const ordinal of [2, 1, 0]) {
     if (ordinal < 2) await side.pods[ordinal].cluster.leave()

@@ -119,7 +119,7 @@ t.test(
       budget: {},
       runs,
     }
-    const judged = { unmet: [], spent: [], wanted: 63 }
+    const judged = { unmet: [], missedFaults: [], spent: [], wanted: 63 }
     const page = sweepPage(report, judged)
     t.match(
       page,

@@ -42,7 +42,7 @@ t.test('stop resolves with the exit code, and the process stays down', async (t)
 })
 
 t.test('a nonzero exit during startup fails the test with the output', async (t) => {
-  const message = /node-0 exited with code 2 during startup, and printed:\n {2}no PORT/
+  const message = /node-0 exited with code 2 during startup; .*; it printed:\n {2}no PORT/
   for (const exit of [
     'process.exit(2)',
     'process.exitCode = 2',
@@ -55,7 +55,8 @@ t.test('a nonzero exit during startup fails the test with the output', async (t)
 t.test('a later exit restarts the process, but a finished script stays down', async (t) => {
   const watch = (world) => world.sleep(9_000).then(() => history(world))
   const log = `console.log('start'); process.on('exit', (code) => console.log(code));`
-  const later = (body) => run(t, `${log} setTimeout(() => { ${body} }, 3000)`, watch)
+  const later = (body) =>
+    run(t, `${log} setTimeout(() => { ${body} }, 3000)`, watch, { allow: ['failed-processes'] })
   t.same(await later('process.exit(1)'), ['0 start', '3 1', '8 start'])
   t.same(await later(''), ['0 start', '3 0', '8 start'])
   t.same(await run(t, log, watch), ['0 start', '0 0'])

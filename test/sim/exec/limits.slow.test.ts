@@ -58,6 +58,34 @@ t.test('a process can join again after it has left', async (t) => {
   t.same(await running(t, { 'main.mjs': code }, main), ['node-0'])
 })
 
+t.test('an entry file is refused the options that a real member is refused', async (t) => {
+  const keys = Buffer.alloc(32, 1).toString('base64')
+  const cases = [
+    [{ bind: '0.0.0.0:7946' }, /encryption key is required, .* listens on 0\.0\.0\.0:7946/],
+    [{ bind: 'eth1:7946' }, /encryption key is required/],
+    [{ bind: '10.0.0.0/16:7946' }, /encryption key is required/],
+    [{ advertise: 'api.example.com:7946' }, /encryption key is required, .* advertises/],
+    [{ bind: '7946', keys }, /^bind: expected/],
+    [{ seeds: ['10.0.0.1:port'] }, /^seeds: /],
+    [{ networks: ['everyone'] }, /everyone/],
+    [{ bind: '0.0.0.0:7946', seeds: ['api.example.com:7946'], keys }, /^joined$/],
+    [{ bind: '[::]:7946', unencrypted: 'allow' }, /^joined$/],
+    [{ bind: '[::1]:7946' }, /^joined$/],
+    [{ bind: 'localhost:7946' }, /^joined$/],
+    [{ bind: '127.0.0.0/8:0' }, /^joined$/],
+  ]
+  const code = `import { joinCluster } from 'gyre'
+    for (const options of ${JSON.stringify(cases.map(([options]) => options))}) {
+      const result = joinCluster(options).then((cluster) => cluster.close())
+      console.log(await result.then(() => 'joined', ({ message }) => message))
+    }`
+  const main = (world) => world.sleep(60_000).then(() => world.node(0).output)
+  t.match(
+    await running(t, { 'main.mjs': code }, main),
+    cases.map(([, expected]) => expected),
+  )
+})
+
 t.test('an entry file that starts a voter without a snapshot causes a warning', async (t) => {
   const warnings = t.capture(process, 'emitWarning')
   for (const [options, expected] of [

@@ -92,7 +92,7 @@ t.test('a process cannot print after its exit', async (t) => {
 
 t.test('reallyExit skips the exit listeners', async (t) => {
   const code = `process.on('exit', console.log).reallyExit(3)`
-  await t.rejects(running(t, { 'main.cjs': code }), /code 3 during startup, and printed nothing/)
+  await t.rejects(running(t, { 'main.cjs': code }), /code 3 during startup; .* is intended$/m)
 })
 
 t.test('stopping a killed process resolves with the code of SIGKILL', (t) =>
@@ -114,6 +114,7 @@ t.test('a manual start replaces the restart by the supervisor', (t) =>
       await world.sleep(10_000)
       t.same(world.node(0).output, ['1000'])
     },
+    { allow: ['failed-processes'] },
   ),
 )
 

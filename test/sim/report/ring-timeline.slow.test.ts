@@ -105,14 +105,14 @@ t.test('a timeline is bounded, and keeps its peaks', async (t) => {
   )
 })
 
-t.test(
-  'a partition with one group is rejected in a file, but a program may compute one',
-  async (t) => {
-    const error = /expected at least two groups/
-    t.throws(() => scenarioOf('available', '{ at: 1s, partition: [[3, 4]] }'), error)
-    await t.resolves(simulate({ nodes: 3 }, async (world) => world.partition([[0, 1]])))
-  },
-)
+t.test('a partition with one group is rejected in a file and in a program', async (t) => {
+  const error = /expected at least two groups/
+  t.throws(() => scenarioOf('available', '{ at: 1s, partition: [[3, 4]] }'), error)
+  await t.rejects(
+    simulate({ nodes: 3 }, async (world) => world.partition([[0, 1]])),
+    /omits node 2/,
+  )
+})
 
 function timelineOf(nodes: number, faults: number): string {
   const history = new OwnershipHistory('jobs', 'available', 3, 0)

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { coverageWarnings, describeCoverage } from '../../../sim/runs/fault-coverage.js'
+import { describeCoverage, missedKinds } from '../../../sim/runs/fault-coverage.js'
 import { modulePlan, simulationOf } from '../../../sim/runs/module-run.js'
 import { sweepOne } from '../../../sim/runs/sweep.js'
 import { builtCommand, call } from '../../support/sim-terminal.js'
@@ -17,38 +17,74 @@ const simulationFile = (t, options, main) =>
 async function summaryOf(t, options, main) {
   const file = simulationFile(t, options, main)
   const runs = [await sweepOne(modulePlan(file, await simulationOf(file), 1), 1, {})]
-  return [...describeCoverage(runs), ...coverageWarnings(runs)].join('\n')
+  return describeCoverage(runs).join('\n')
 }
 
-t.test('a sweep that has tested nothing warns once, across threads and shards', async (t) => {
-  const file = simulationFile(t, 'swarm: {}, program', 'await world.sleep(1_000)')
-  const [first, second, page] = ['1.json', '2.json', 'a.html'].map((name) => join(file, '..', name))
-  // A thread loads the build much faster than the source.
-  const sweep = (...flags) =>
-    call(['sweep', file, '--seeds=1..3', '--jobs=2', ...flags], { command: builtCommand })
-  const shard = await sweep('--shard=1/2', '--result', first)
-  const json = await sweep('--shard=2/2', '--result', second, '--json')
-  const merged = await call(['merge', first, second, '--report', page])
-  for (const [{ code, out }, runs] of [
-    [shard, '2 of 2 runs'],
-    [merged, '3 of 3 runs'],
-  ]) {
-    t.same([code, out.length], [0, 4])
-    t.match(out, [
-      `${runs}, 0 failed`,
-      /^ {2}0 faults began$/,
-      `warning: ${runs} ended before the first planned fault (seed 1 at 1 s)`,
-      `warning: in ${runs}, a process failed before any fault (seed 1: node 0 exits with code 1 at 0.5 s)`,
-    ])
-  }
-  t.match(JSON.parse(json.out.join('')), { warnings: { length: 2 }, runs: [{ missedFaults: 4 }] })
-  t.match(readFileSync(page, 'utf8'), /0 faults began[^]*Warning:[^]*Warning:/)
-  const { out } = await call(['run', file, '--report', page])
+// A thread loads the build much faster than the source.
+const sweep = (file, ...flags) =>
+  call(['sweep', file, '--seeds=1..3', '--jobs=1', ...flags], { command: builtCommand })
+
+t.test('a run that ends before its faults is inconclusive, and can be replayed', async (t) => {
+  const file = simulationFile(t, 'swarm: {}', 'await world.sleep(1_000)')
+  const swept = await sweep(file)
+  t.match(
+    [swept.code, ...swept.out],
+    [2, '3 failed', '0 faults began', 'FAILED complete in 3 runs'],
+  )
+  const { code, out } = await call(['run', file, '--json'])
+  const { verdict, token } = JSON.parse(out.join(''))
+  t.same([code, verdict], [2, 'incomplete'])
+  t.match(await call(['replay', token]), { code: 2, out: { 2: /ended at 1000 ms, before the/ } })
+})
+
+t.test('a process that fails before any fault fails the run, unless it is allowed', async (t) => {
+  const run = (options, main = '') =>
+    call(['run', simulationFile(t, options, `${main}; await world.sleep(1_000)`)])
+  const { code, out } = await run('program')
+  t.equal(code, 1)
   t.match(
     out.join('\n'),
-    /, 0 of 4 faults, [^]*no database[^]*warning: the run ended.*\n.*warning: .*\n {2}pass$/,
+    /node-0 exited with code 1 at 500 ms, before any fault; .*\n +no database/,
   )
-  t.match(readFileSync(page, 'utf8'), 'a process failed before any fault')
+  t.equal((await run("program, allow: ['failed-processes']")).code, 0)
+  t.equal((await run('program', 'world.lose(0.1)')).code, 0)
+})
+
+t.test('a sweep fails if a requested kind of fault happens in none of its runs', async (t) => {
+  const late = "faults: [{ kind: 'late', atMs: 0, trigger: { on: 'store', withinMs: 100 } }]"
+  const fileOf = (options, seed) =>
+    simulationFile(
+      t,
+      options,
+      `await world.sleep(1); if (world.seed === ${seed}) await world.node(0).store.get('a')`,
+    )
+  t.equal((await sweep(fileOf(late, 2))).code, 0, 'one run is enough')
+  t.equal((await sweep(fileOf(`${late}, allow: ['missed-faults']`, 0))).code, 0)
+
+  const file = fileOf(late, 0)
+  const [first, second, page, junit] = ['1.json', '2.json', 'a.html', 'a.xml'].map((name) =>
+    join(file, '..', name),
+  )
+  t.equal((await sweep(file, '--shard=1/2', '--result', first)).code, 0, 'a shard is too small')
+  await sweep(file, '--shard=2/2', '--result', second)
+  const merged = await call(['merge', first, second, '--report', page, '--junit', junit])
+  t.equal(merged.code, 2)
+  for (const text of [merged.out.at(-1), readFileSync(page, 'utf8'), readFileSync(junit, 'utf8')])
+    t.match(text, /the fault \S*late\S* happened in no run; .*late-write/)
+  const { out } = await call(['merge', first, second, '--json'])
+  t.match(JSON.parse(out.join('')), { missedFaults: ['late'], faults: { late: 0 } })
+})
+
+t.test('a named kind that no seed has drawn fails the sweep too', async (t) => {
+  const swarm = "swarm: { faults: 1, kinds: ['stall', 'loss', 'delay', 'step'] }"
+  const { code, out } = await sweep(simulationFile(t, swarm, 'await world.healed()'))
+  t.match([code, out.at(-1)], [2, 'happened in no run; use more seeds'])
+})
+
+t.test('a mix needs only one form of each incident', async (t) => {
+  const runs = [{ faults: { isolate: 0, kill: 0, late: 0 } }, { faults: { partition: 1, kill: 1 } }]
+  t.same(missedKinds(runs, []), ['late'])
+  t.same(missedKinds(runs, ['isolate', 'loss']), ['isolate', 'loss', 'late'])
 })
 
 t.test('a fault counts only if it has begun and has found its target', async (t) => {
@@ -58,32 +94,14 @@ t.test('a fault counts only if it has begun and has found its target', async (t)
     { kind: 'stall', atMs: 0, trigger: { on: 'store' } },
     { kind: 'crash', atMs: 0, trigger: { on: 'peer' } },
     { kind: 'late', atMs: 30_000 },
-    { kind: 'step', atMs: 70_000, nodes: [0] },
   ]`
   const main = "await world.sleep(50); await world.node(1).store.set('a', 1); world.stall(1, 5)"
-  const counts = '3 faults began: 2 stall, 1 kill'
-  t.match((await summaryOf(t, options, `${main}; await world.healed()`)).split('\n'), [
-    new RegExp(`^${counts}$`),
-    /^GYRE_FAULT_CUT_OFF .*"step"/,
-    /^GYRE_FAULT_SKIPPED .*"kill" at 20 ms/,
-  ])
-  t.match(await summaryOf(t, options, `${main}; throw new Error('lost')`), `${counts}\n`)
-  t.match(await summaryOf(t, options, main), `${counts}\nthe run ended before the last`)
-})
-
-t.test('a plan whose faults can never begin causes a warning', async (t) => {
-  for (const options of ['swarm: {}, durationMs: 100', "faults: [{ kind: 'late', atMs: 0 }]"])
-    t.match(await summaryOf(t, options, 'await world.healed()'), 'no planned fault began')
-})
-
-t.test('neither an exit after a fault nor a test without faults causes a warning', async (t) => {
-  const main = 'world.lose(0.1); await world.sleep(1_000)'
-  t.equal(await summaryOf(t, 'program', main), '1 fault began: 1 loss')
+  t.equal(await summaryOf(t, options, main), '3 faults began: 2 stall, 1 kill')
   t.equal(await summaryOf(t, '', ''), '0 faults began')
 })
 
 t.test('runs without counts are not mistaken for runs without faults', async (t) => {
-  t.same([describeCoverage([{}]), coverageWarnings([{}]), coverageWarnings([])], [[], [], []])
+  t.same(describeCoverage([{}]), [])
   t.same(describeCoverage([{}, { faults: { kill: 2 } }]), [
     '2 faults began (counted in 1 of 2 runs): 2 kill',
   ])
@@ -95,35 +113,16 @@ t.test('a deploy counts only after it has stopped a process', async (t) => {
     { kind: 'deploy', atMs: 20, nodes: [0, 1] },
   ]`
   const wait = 'await world.sleep(3_000)'
-  t.match(await summaryOf(t, options, wait), /^1 fault began: 1 kill\n.*"deploy" .* no effect/)
+  t.match(await summaryOf(t, options, wait), /^1 fault began: 1 kill$/)
   t.match(await summaryOf(t, options, `${wait}; world.start(0); ${wait}`), '1 deploy')
 })
 
-t.test('the summary and the JSON of a sweep list what its runs have omitted', async (t) => {
-  const file = simulationFile(
-    t,
-    "faults: [{ kind: 'isolate', atMs: 0, forMs: 300_000, nodes: [0] }]",
-    'await world.until(() => world.sleep(1_500 * world.seed).then(() => true), 1_000)',
-  )
-  const result = join(file, '..', 'result.json')
-  const args = ['sweep', file, '--seeds=1..3', '--jobs=1', '--result', result]
-  const swept = await call(args, { command: builtCommand })
-  const warnings = [
-    /GYRE_FAULT_CUT_OFF in 3 of 3 runs \(seed 1\): .* increase durationMs$/,
-    /GYRE_LATE_CONDITION in 2 of 3 runs \(seed 2\): .* after 3000 ms/,
-  ]
-  t.match([swept.code, ...swept.out.slice(2)], [0, ...warnings])
-  const json = JSON.parse(readFileSync(result, 'utf8'))
-  t.match(json.runs[1].gaps, [{ code: 'GYRE_FAULT_CUT_OFF' }, { code: 'GYRE_LATE_CONDITION' }])
-  t.equal(json.warnings.length, warnings.length, 'the JSON lists the printed warnings')
-  t.match((await call(['merge', result])).out.slice(2), warnings)
-  t.match(
-    (await call(['run', file, '--set=durationMs=300000'])).out.join('\n'),
-    /trace.*\n {2}pass$/,
-  )
-})
-
-t.test('a scenario that is too short for its faults causes a warning', async (t) => {
-  const { code, out } = await call(['run', 'rolling-restart', '--set=durationMs=8000'])
-  t.match([code, out.join('\n')], [0, 'warning: GYRE_FAULT_CUT_OFF in the run'])
+t.test('a fault phase that is too short for its faults is rejected', async (t) => {
+  const faults = "faults: [{ kind: 'isolate', atMs: 0, forMs: 300_000, nodes: [0] }]"
+  const file = simulationFile(t, faults, 'await world.healed()')
+  t.match(await call(['run', file]), { code: 0, out: [/1 fault, 300.001 s/] })
+  for (const target of [file, 'rolling-restart']) {
+    const { code, err } = await call(['run', target, '--set=durationMs=8000'])
+    t.match([code, ...err], [64, 'but all faults end at 8000 ms; increase durationMs'])
+  }
 })

@@ -4,7 +4,7 @@ import { simulate } from '../../../sim/index.js'
 import { EMPTY_PLAN } from '../../../sim/plans/plan.js'
 import { readScenario } from '../../../sim/scenarios/scenario-file.js'
 import { logTable } from '../../../sim/report/log-table.js'
-import { runModule, simulationOf } from '../../../sim/runs/module-run.js'
+import { modulePlan, runModule, simulationOf } from '../../../sim/runs/module-run.js'
 import { sweepOne } from '../../../sim/runs/sweep.js'
 import { MAX_YAML_BYTES } from '../../../lib/terminal/yaml-reader.js'
 import { call } from '../../support/sim-terminal.js'
@@ -39,16 +39,16 @@ t.test('shrinking removes the fault of a simulation that also fails without it',
   t.match(shrunk, { code: 1, out: ['test: 1 → 0 faults, in 1 run'] })
 })
 
-t.test('faultsFor replaces the written faults, which then cause no warning', async (t) => {
-  const gapsWith = async (fields) => {
-    const code = `const faults = [{ kind: 'isolate', nodes: [0], atMs: 1, forMs: 300_000 }]
+t.test('the faults of faultsFor replace the written faults, and may miss in a seed', async (t) => {
+  const verdictWith = async (fields) => {
+    const code = `const faults = [{ kind: 'late', atMs: 1 }]
       export default { options: { nodes: 2, faults }, main: (world) => world.healed(), ${fields} }`
     const module = entryOf(t, { 'a.sim.mjs': code })
-    const { gaps = [] } = await runModule({ ...EMPTY_PLAN, nodes: 2, module }, 1, {})
-    return gaps.map((gap) => gap.code)
+    return (await runModule(modulePlan(module, await simulationOf(module), 1), 1)).verdict
   }
-  t.same(await gapsWith(''), ['GYRE_FAULT_CUT_OFF'])
-  t.same(await gapsWith('faultsFor: () => []'), [])
+  t.equal(await verdictWith(''), 'incomplete')
+  t.equal(await verdictWith('faultsFor: () => faults'), 'pass')
+  await t.rejects(verdictWith('faultsFor: () => [{ ...faults[0], to: [1] }]'), /not accept "to"/)
 })
 
 t.test('a node without an entry file has no output', async (t) => {

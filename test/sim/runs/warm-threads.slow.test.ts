@@ -119,18 +119,11 @@ t.test('the original failure is reported although its files cause another one', 
     assert.ok(isFirstStart, 'leftover files')
     assert.ok(world.seed !== 2, 'lost write')`
   const { runs } = await sweep(t, '1..2', { main })
-  const lines = reportLines({ runs, cpuSeconds: 1 }, { unmet: [], spent: [], wanted: 2 })
-  t.match(lines.join('\n'), /seed 2, .*lost write\n[^]*failed differently, .*leftover files/)
-})
-
-t.test('a sweep warns of a mistake once, even if its threads are replaced', async (t) => {
-  const warnings = t.capture(process, 'emitWarning')
-  const main = 'world.partition([[0], [world.seed]]); globalThis.earlier = true'
-  await sweep(t, '1..2', { main, options: 'nodes: 3' })
-  t.same(
-    warnings().map(({ args }) => args[1].code),
-    ['GYRE_PARTIAL_PARTITION'],
+  const lines = reportLines(
+    { runs, cpuSeconds: 1 },
+    { unmet: [], missedFaults: [], spent: [], wanted: 2 },
   )
+  t.match(lines.join('\n'), /seed 2, .*lost write\n[^]*failed differently, .*leftover files/)
 })
 
 const KILL = {

@@ -76,7 +76,7 @@ export async function openLeaks(world: SimulatedWorld, containErrors: boolean) {
 
 /** Lets an error escape from a turn on node 1, and returns what has become of the cluster. */
 export function escapeFromTurn(how: string, containErrors: boolean) {
-  return simulate({ nodes: 3 }, async (world) => {
+  return simulate({ nodes: 3, allow: ['failed-processes'] }, async (world) => {
     const { faults, call } = await openLeaks(world, containErrors)
     const outcome = await call((stub) => stub.leak(how)).catch(String)
     await world.sleep(100)

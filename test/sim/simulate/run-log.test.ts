@@ -29,7 +29,7 @@ t.test('the log shows what each fault does to a process, in order', async (t) =>
   const times = { restart: 1, leave: 2, kill: 5, crash: 6, majorities: 7, deploy: 10 }
   const faults = Object.entries(times).map(([kind, at]) => ({ kind, atMs: 1_000 * at, nodes: [1] }))
   const program = (node) => node.exec(file)
-  const log = await logOf({ faults, program }, async (world) => {
+  const log = await logOf({ faults, program, allow: ['missed-faults'] }, async (world) => {
     await world.sleep(15_000)
     world.kill(0)
     world.start(0, 'stale')
@@ -65,12 +65,14 @@ t.test('the log shows what each fault does to a process, in order', async (t) =>
     '15.000 s | process | node 2 starts',
     '15.000 s | fault | node 2 has its wall clock set back by 30 s',
   ])
-  t.equal(log.earlyFailure, undefined)
 })
 
-t.test('an uncaught error before any fault is an early failure', async (t) => {
-  const log = await logOf({}, (world) => world.processAt(1).exitWith(new Error('no\ndatabase')))
-  t.equal(log.earlyFailure, 'node 1 exits with the uncaught error "no" at 0 s')
+t.test('an uncaught error before any fault fails the run', async (t) => {
+  const main = async (world) => world.processAt(1).exitWith(new Error('no database'))
+  await t.rejects(
+    simulate({ nodes: 2 }, main),
+    /node-1 exited with the uncaught error "no database" at 0 ms, before any fault/,
+  )
 })
 
 t.test("the log shows the test's own requests and their outcomes, without bodies", async (t) => {

@@ -134,7 +134,7 @@ export async function withTables(
   options: TablesOptions,
   body: (tables: Tables, world: World) => Promise<void>,
 ): Promise<void> {
-  const { nodes, started = nodes, seed = 1, checks = true } = options
+  const { nodes, started = nodes, seed = 1, checks } = options
   await simulate({ nodes, seed, checks }, async (world) => {
     const tables = new Tables(world, options)
     for (let index = 0; index < started; index++) await tables.start(index)

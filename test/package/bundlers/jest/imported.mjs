@@ -13,6 +13,7 @@ test('a timer from the default export runs in virtual time', async () => {
   expect(await firesInVirtualTime(() => timers.setTimeout(60_000))).toBe(true)
 })
 
-test('a timer from a named import runs in real time', async () => {
-  expect(await firesInVirtualTime(() => namedSleep(60_000, undefined, { ref: false }))).toBe(false)
+test('a timer from a named import fails the simulation', async () => {
+  const run = firesInVirtualTime(() => namedSleep(60_000, undefined, { ref: false }))
+  await expect(run).rejects.toThrow(/node-0 started a real timer.*imported\.mjs:\d+/s)
 })

@@ -2,6 +2,7 @@ import t, { type Test } from 'tap'
 import { type Simulation, simulate } from '../../../../sim/index.js'
 import { injectBug, type Plant } from '../../../../sim/self-tests/plants/index.js'
 import { simulationOf } from '../../../../sim/runs/module-run.js'
+import { simulatePlan } from '../../../../sim/simulate/simulate.js'
 import { isSoak } from '../../../support/soak.js'
 import { registerSelfTests } from '../../../../sim/self-tests/register.js'
 
@@ -24,7 +25,12 @@ export async function violationOf(
     typeof simulation === 'string' ? await simulationOf(simulation) : simulation
   const removeBug = bug === undefined ? undefined : injectBug(bug)
   try {
-    await simulate({ ...options, seed, faults: faultsFor?.(seed) }, main)
+    // As in `gyre sim`, the faults that a built-in simulation draws are random faults, which may miss.
+    const { durationMs = 60_000 } = options
+    const plan = faultsFor && { faults: faultsFor(seed), durationMs, written: [] }
+    await (plan
+      ? simulatePlan({ ...options, seed }, plan, main)
+      : simulate({ ...options, seed }, main))
     return undefined
   } catch (error) {
     // The further lines describe the state of the members.

@@ -42,7 +42,7 @@ t.test('a run with stray errors has the same trace each time', async (t) => {
 })
 
 t.test('an exception after the turn has finished ends its node, and is described', async (t) => {
-  const run = simulate({ nodes: 3 }, async (world) => {
+  const run = simulate({ nodes: 3, allow: ['failed-processes'] }, async (world) => {
     const { call } = await openLeaks(world, true)
     await call((stub) => stub.throwLater())
     await world.sleep(100)
@@ -56,7 +56,7 @@ t.test('an exception after the turn has finished ends its node, and is described
 })
 
 t.test('the second fatal error of a process has no further effect', async (t) => {
-  const run = simulate({ nodes: 3 }, async (world) => {
+  const run = simulate({ nodes: 3, allow: ['failed-processes'] }, async (world) => {
     const { call } = await openLeaks(world, false)
     await call((stub) => stub.rejectTwice())
     await world.until(() => false, 10)

@@ -8,9 +8,9 @@ import { running } from '../../exec/programs.js'
  * Node 1 sends `a`, `b` and `c` to an echo server, each after the previous response. At 2 s, it sends
  * `d` on a second connection. Resolves with all events, each with its time in whole seconds.
  */
-function exchange(fault, host = 'db.test') {
+function exchange(fault, host = 'db.test', allow = []) {
   return simulate(
-    { nodes: 2, durationMs: 8_000, faults: [{ atMs: 0, ...fault }] },
+    { nodes: 2, durationMs: 8_000, allow, faults: [{ atMs: 0, ...fault }] },
     async (world) => {
       const events = []
       const note = (text) => events.push(`${text}@${Math.floor(world.now / 1_000)}`)
@@ -55,7 +55,7 @@ t.test('a fault never begins without a matching write', async (t) => {
     { trigger: { on: 'store', text: 'd', withinMs: 1_000 } },
     { trigger, atMs: 1_000 },
   ])
-    t.equal(await exchange({ kind: 'kill', ...fault }), UNDISTURBED)
+    t.equal(await exchange({ kind: 'kill', ...fault }, 'db.test', ['missed-faults']), UNDISTURBED)
 })
 
 t.test('a later connection overtakes a late write, which arrives by durationMs', async (t) => {
@@ -63,7 +63,7 @@ t.test('a later connection overtakes a late write, which arrives by durationMs',
     await exchange({ kind: 'late', trigger, forMs: 3_000 }),
     'a@0 A@0 d@2 D@2 b@3 B@3 c@3 C@3',
   )
-  t.match(await exchange({ kind: 'late', trigger, forMs: 15_000 }), 'D@2 b@8')
+  t.match(await exchange({ kind: 'late', trigger, forMs: Infinity }), 'D@2 b@8')
   t.match(await exchange({ kind: 'late' }), /^a@1 /, 'by default, the next message is 1 s late')
 })
 

@@ -53,7 +53,10 @@ t.test('a write is split at any byte, and each piece has at least one', async (t
   }
   t.match(await exchange([fragment({})]), /^req@0 /)
   t.match(await exchange([fragment({ share: 0 })]), /^r@0 /)
-  t.equal(await exchange([fragment({}, { on: 'any', text: '!' })]), 'request!@0 | RESPONSE@0')
+  t.equal(
+    await exchange([fragment({}, { on: 'any', text: '!', withinMs: 5_000 })]),
+    'request!@0 | RESPONSE@0',
+  )
 })
 
 t.test('several faults can split one write, and their delays do not add up', async (t) => {

@@ -11,6 +11,7 @@ import {
 } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import t from 'tap'
+import { FAULTS } from '../../../../sim/scenarios/faults.js'
 import {
   simulate,
   simulation,
@@ -348,13 +349,18 @@ t.test('every kind of process fault can be injected into a user simulation', asy
     'isolate',
   ] as const
   const faults = [...kinds, ...clocks].map((kind, i) => {
-    return { kind, atMs: 3_000 + 4_000 * i, forMs: 2_000, nodes: [i % 4] }
+    return {
+      kind,
+      atMs: 3_000 + 4_000 * i,
+      forMs: FAULTS[kind].lasts ? 2_000 : undefined,
+      nodes: [i % 4],
+    }
   })
   const program = async (node: SimulatedNode): Promise<void> => {
     await node.join()
   }
-  const settled = { kind: 'partition', atMs: 60_000, untilSettled: true, groups: [[0], [1, 2, 3]] }
-  const options = { nodes: 4, program, faults: [...faults, settled as never], durationMs: 70_000 }
+  const split = { kind: 'partition', atMs: 60_000, groups: [[0], [1, 2, 3]] }
+  const options = { nodes: 4, program, faults: [...faults, split as never], durationMs: 70_000 }
   await simulate(options, async (world) => {
     await world.healed()
     const all = (): boolean =>

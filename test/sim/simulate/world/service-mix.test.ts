@@ -6,6 +6,7 @@ import { simulationFaults } from '../../../../sim/simulate/world/simulation-faul
 import { entryOf, running } from '../../exec/programs.js'
 
 const SEEDS = Array.from({ length: 40 }, (_, i) => i + 1)
+const EXITS = ['kill', 'crash', 'deploy', 'outage']
 const allBut = (...names) =>
   [...Object.keys(INCIDENTS), ...MESSAGE_INCIDENTS].filter((name) => !names.includes(name))
 
@@ -74,7 +75,7 @@ t.test('the mix omits what is excluded or impossible', async (t) => {
     'bridge crash cut deploy isolate kill late partition reject stall step store unanswered',
   )
   t.equal(
-    kindsOf(faultsOf({}, { nodes: 1, program: undefined })),
+    kindsOf(faultsOf({ without: EXITS }, { nodes: 1, program: undefined })),
     'late stall step store unanswered',
   )
   t.equal(kindsOf(faultsOf({ without: allBut('pause') })), 'stall')
@@ -105,7 +106,9 @@ t.test('glitches omit what is excluded or impossible', async (t) => {
   t.same(endsOf(only('partial-message', 'late-write', 'lost-response')), ['close', 'reset'])
   t.same(only('split-message', 'partial-message'), [])
   t.equal(
-    kindsOf(faultsOf({ faults: 0, glitches: true }, { nodes: 1, program: undefined })),
+    kindsOf(
+      faultsOf({ faults: 0, glitches: true, without: EXITS }, { nodes: 1, program: undefined }),
+    ),
     'fragment late stall store unanswered',
   )
 })
@@ -113,7 +116,12 @@ t.test('glitches omit what is excluded or impossible', async (t) => {
 t.test('the mix follows the given number, window and duration', async (t) => {
   const faults = faultsOf({ faults: 2, fromMs: 20_000, untilMs: 21_000, forMs: 100 })
   t.equal(faults.length, 2 * SEEDS.length)
-  t.ok(faults.every(({ atMs, forMs = 0 }) => atMs >= 20_000 && atMs < 21_000 && forMs <= 600))
+  t.ok(faults.every(({ atMs }) => atMs >= 20_000 && atMs < 21_000))
+  t.ok(
+    faults.every(({ kind, atMs, forMs = 0 }) =>
+      kind === 'deploy' ? atMs + forMs === 60_000 : forMs <= 600,
+    ),
+  )
 })
 
 t.test('invalid options of the mix are rejected', async (t) => {
@@ -133,7 +141,7 @@ t.test(
     const starts = []
     const faults = [
       { kind: 'kill', atMs: 1_000, nodes: [2], with: { down: 1_500 } },
-      { kind: 'deploy', atMs: 2_000, nodes: [1, 0, 2], with: { gap: 2_000 } },
+      { kind: 'deploy', atMs: 2_000, forMs: 4_500, nodes: [1, 0, 2], with: { gap: 2_000 } },
     ]
     const program = (node) => starts.push([node.index, Math.round(performance.now())])
     await simulate({ nodes: 3, program, faults, durationMs: 6_500 }, async (world) => {

@@ -1,4 +1,3 @@
-import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import t from 'tap'
 import { REGISTER, simulate, unexplained, type SimulateOptions } from '../../../../sim/index.js'
@@ -34,6 +33,7 @@ t.test('a misspelt fault, or a fault without a valid target, is rejected', async
   await simulate({ nodes: 2, swarm: none, program: idle }, async (world) => {
     t.throws(() => world.lose(30), { message: /lose: expected a fraction/ })
     t.throws(() => world.cut([5], [1]), { message: /cut: expected a node/ })
+    await world.healed()
   })
 })
 
@@ -53,7 +53,9 @@ t.test('until accepts an async condition, and requires a timeout', async (t) => 
 })
 
 t.test('all faults have ended when healed() resolves', async (t) => {
-  const faults = [{ kind: 'partition', atMs: 5_000, forMs: 60_000, groups: [[0], [1, 2]] }] as const
+  const faults = [
+    { kind: 'partition', atMs: 5_000, forMs: Infinity, groups: [[0], [1, 2]] },
+  ] as const
   await simulate({ nodes: 3, faults, durationMs: 10_000 }, async (world) => {
     const all = await world.joinAll()
     await world.healed()
@@ -93,14 +95,16 @@ t.test('a read that returns nothing after a completed write is not linearizable'
   t.ok(unexplained(history as never, REGISTER))
 })
 
-t.test('a timer that the simulator cannot control is reported', async (t) => {
-  const savedSetTimeout = setTimeout
-  const warned = once(process, 'warning')
-  const program = (): void => clearTimeout(savedSetTimeout(() => {}, 10_000))
-  await simulate({ nodes: 1, program }, (world) => world.sleep(5_000))
-  t.match((await warned)[0], {
-    code: 'GYRE_REAL_TIMER',
-    message: /^node-0 started a real timer, which the simulator cannot control/,
-    detail: /usage-mistakes\.test\.ts/,
-  })
-})
+t.test(
+  'a timer that the simulator cannot control fails the run, unless it is allowed',
+  async (t) => {
+    const savedSetTimeout = setTimeout
+    const program = (): void => clearTimeout(savedSetTimeout(() => {}, 10_000))
+    const run = (allow) => simulate({ nodes: 1, program, allow }, (world) => world.sleep(5_000))
+    await t.rejects(run([]), {
+      code: 'INCOMPLETE',
+      message: /^node-0 started a real timer, .*'real-timers'.*\n.*usage-mistakes\.test\.ts/,
+    })
+    await t.resolves(run(['real-timers']))
+  },
+)
