@@ -8,6 +8,7 @@ import { connectToMember } from './admin/member-client.js'
 import { ADDRESS_HELP, TOKEN_HELP } from './admin/admin-client.js'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type StatusSummary, summaryOf, problemLines } from './status-summary.js'
+import { RunningKeys } from './running-keys.js'
 import { renderStatus } from './status-view.js'
 
 export const STATUS_HELP: string = `gyre status — show the members, rings and problems of a running cluster
@@ -36,7 +37,6 @@ export async function status(args: readonly string[], terminal: Terminal): Promi
   const values = parseFlags(args, FLAGS)
   const options = outsideOptions(values, terminal)
   const member = connectToMember(values, terminal)
-  const isDetailed = values.all === true
   let printed = 0
   // Some problems, such as failing workers, are known only to the member that has them.
   const {
@@ -44,9 +44,13 @@ export async function status(args: readonly string[], terminal: Terminal): Promi
     all: everyone,
     silent,
   } = await fetchStatuses(member, options, true, (one) => {
-    if (values.json && (isDetailed || printed++ === 0)) terminal.out(jsonLine(one))
+    if (values.json && (values.all || printed++ === 0)) terminal.out(jsonLine(one))
     return summaryOf(one)
   })
+  const names = new Set(everyone.flatMap(({ owned }) => owned.map(({ name }) => name)))
+  const lacksKeyList = [...names].some((name) => new RunningKeys(name, everyone).notes().length > 0)
+  // Only the details show which members lack the list.
+  const isDetailed = values.all === true || lacksKeyList
   const all = isDetailed ? everyone : everyone.slice(0, 1)
   let doubled = doubleOwnershipNotes(all)
   if (doubled.length > 0) {
@@ -67,7 +71,7 @@ export async function status(args: readonly string[], terminal: Terminal): Promi
   const lines = renderStatus(shown, [...problemLines(everyone), ...notes], { ...terminal, rows: 0 })
   if (!values.json) for (const line of lines) terminal.out(line)
   const isWrong = everyone.some(({ troubles }) => troubles.some(isFailure))
-  return isWrong || notes.length > 0 ? 1 : 0
+  return isWrong || lacksKeyList || notes.length > 0 ? 1 : 0
 }
 
 /** Problems that do not affect the exit code, because the work continues, or an operator has paused it. */

@@ -153,3 +153,14 @@ t.test('gyre top fails if it could not reach its member', async (t) => {
   terminal.interrupt()
   t.equal(await running, 1)
 })
+
+t.test('the status fails while the keys of another member have no workers', async (t) => {
+  const { members, gyre } = await start(t, 2)
+  const rings = members.map((member) => member.ring('feeds', { slots: 16 }))
+  await until(() => rings.every((ring) => ring.status.settled && ring.owned.length > 0))
+  const runKeys = (ring) => ring.eachKey(({ signal }) => once(signal, 'abort')).set(['a'])
+  runKeys(rings[0])
+  t.match(await gyre('status'), /^1 [^]*m1: the keys in \d+ slots? of ring "feeds" have no workers/)
+  runKeys(rings[1])
+  t.match(await gyre('status'), /^0 /)
+})
