@@ -1,6 +1,6 @@
 import type { GyreError } from '../base/error.js'
 import { hash32String } from '../base/hash.js'
-import { type ClusterRing, type Member, json } from '../index.js'
+import type { CacheClock } from './loading-cache.js'
 
 /** Keys that share a bucket cause a needless request, but never a stale read. */
 const BUCKETS = 1_024
@@ -9,8 +9,25 @@ const PROBE_TIMEOUT_MS = 1_000
 /** The members that may hold a copy of a key, each with the longest time for which its copy is still valid. */
 type Holders = readonly (readonly [member: string, leftMs: number])[]
 
-/** An owner of 0.8.0 responds to a deletion with an empty body, which lists no holders. */
-const HOLDERS = json<Holders | undefined>()
+interface Member {
+  readonly id: string
+  readonly isSelf: boolean
+}
+
+/** The part of `RingPeers` that the invalidation uses. */
+interface Peers {
+  readonly clock: CacheClock
+  readonly self: Member
+  readonly members: readonly Member[]
+  hasLeft(id: string): boolean
+  handle(topic: string, handler: (body: Uint8Array) => void): () => void
+  request(
+    id: string,
+    topic: string,
+    body: Uint8Array,
+    options: { timeoutMs: number },
+  ): Promise<unknown>
+}
 
 /**
  * Removes the other members' copies of a deleted key. The key's owner remembers who has read the key,
@@ -18,7 +35,7 @@ const HOLDERS = json<Holders | undefined>()
  * so that no handler of the owner waits for a slow member.
  */
 export class CopyInvalidator {
-  private readonly peers: ClusterRing['peers']
+  private readonly peers: Peers
   private readonly copyMs: number
   private readonly topic: string
   /** For each recent reader, the time at which its copies expire, by the bucket of their keys. */
@@ -27,7 +44,7 @@ export class CopyInvalidator {
   private unknownUntil = 0
   private readonly confirmed = new WeakSet<Member>()
 
-  constructor({ peers }: ClusterRing, cache: string, copyMs: number) {
+  constructor(peers: Peers, cache: string, copyMs: number) {
     this.peers = peers
     this.copyMs = copyMs
     // The name of a cache allows more characters than a topic does.
@@ -68,7 +85,7 @@ export class CopyInvalidator {
       if (expiresAt > now) leftMs.set(id, expiresAt - now)
     }
     leftMs.delete(peers.self.id)
-    return HOLDERS.encode([...leftMs])
+    return Buffer.from(JSON.stringify([...leftMs]))
   }
 
   /** Resolves once each holder in the owner's response has dropped its copy, or the copy has expired. */
@@ -76,7 +93,9 @@ export class CopyInvalidator {
     const { peers, topic } = this
     const { clock, self } = peers
     const body = Buffer.from(key, 'utf16le')
-    const holders = (HOLDERS.decode(response) ?? []).filter(([id]) => id !== self.id)
+    // An owner of 0.8.0 responds with an empty body.
+    const listed = JSON.parse(Buffer.from(response).toString() || '[]') as Holders
+    const holders = listed.filter(([id]) => id !== self.id)
     const drops = holders.map(async ([id, leftMs]) => {
       const expiresAt = clock.now() + leftMs
       try {
