@@ -43,9 +43,10 @@ export class Scheduler implements ScheduleEnv {
 
   constructor(cluster: Cluster, store: EntityStore) {
     const canRunTask = (name: string): boolean => this.jobs.has(name)
+    const knowsTask = (name: string): boolean => this.timingsOf(name).length > 0
     this.cluster = cluster
     this.store = store
-    this.type = entities(cluster, TYPE, ScheduleEntity, { store, env: this, canRunTask })
+    this.type = entities(cluster, TYPE, ScheduleEntity, { store, env: this, canRunTask, knowsTask })
     const { ring } = this.type
     const { peers } = ring
     const wake = (): void => void (this.idleUntil = 0)

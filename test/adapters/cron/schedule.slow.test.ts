@@ -127,6 +127,7 @@ t.test(
     })
     await withFleet({}, release, async (fleet, world) => {
       await world.sleep(12_000)
+      await t.rejects(fleet.type().tasks.pause({ name: 'lastest' }), { code: 'BAD_OPTION' })
       for (const name of ['all', 'latest']) await fleet.type().tasks.pause({ name })
       const before = fleet.finished('all').length
       await world.sleep(80_000)

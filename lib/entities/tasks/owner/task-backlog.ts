@@ -234,7 +234,7 @@ export class TaskBacklog implements EntryServices, Reclaimable {
   knows(name: string): boolean {
     const { host } = this.context
     if (host.statistics.tasks.has(name) || this.queues.some((one) => one.name === name)) return true
-    return findFunction(host, 'key', name) !== undefined
+    return host.definition.knowsTask?.(name) ?? findFunction(host, 'key', name) !== undefined
   }
 
   queueOf(name: string, wanted: Reach): TaskQueue {
