@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import t from 'tap'
+import { schedule } from '../../lib/adapters/cron/index.js'
 import {
   Entity,
   EntityLog,
@@ -525,6 +526,28 @@ t.test('failing tasks and unwritten log pages fire their alerts', { skip }, asyn
     await shop.run(2 * MINUTE, [])
   })
 })
+
+t.test(
+  'a schedule behind a hanging run fires its alert until it has caught up',
+  { skip },
+  async (t) => {
+    const store = new SharedStore()
+    let hangs = true
+    await tell(t, 3, async (shop) => {
+      const job = () => shop.world.until(() => !hangs, 20 * MINUTE)
+      await shop.startAll(3)
+      for (const [index, cluster] of shop.running)
+        shop.world
+          .node(index)
+          .run(() => schedule(cluster, 'billing', '*/20 * * * * *', job, { store }))
+      await shop.run(5 * MINUTE, [])
+      await shop.run(3 * MINUTE, [['GyreSchedulesBehind', { schedule: 'billing' }]])
+      await shop.run(10_000)
+      hangs = false
+      await shop.run(2 * MINUTE, [])
+    })
+  },
+)
 
 t.test('a waiting task and a withheld host fire their alerts', { skip }, async (t) => {
   const store = new SharedStore()
