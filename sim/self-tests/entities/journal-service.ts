@@ -171,7 +171,9 @@ export class JournalService {
     const instance = world.processAt(node.index)
     const fresh = (): string => `${crypto.randomUUID().slice(0, 4)}-${++this.starts}`
     const id = this.ids.get(node.index) ?? (plan.hasFreshIds ? fresh() : node.id)
-    const seeds = others(world.nodes, [node.index]).map((index) => world.node(index).endpoint)
+    // Only a member that is among its own seeds may start a ring alone, so both kinds must occur.
+    const omitted = node.index % 2 === 1 ? [node.index] : []
+    const seeds = others(world.nodes, omitted).map((index) => world.node(index).endpoint)
     const cluster = await node.join({ id, seeds })
     cluster.on('fault', (error) => this.losses.note(error))
     cluster.on('fault', ({ code }) => host.faults.add(code))
