@@ -144,8 +144,8 @@ const CHECKS: Record<string, Check> = {
     await cluster.ring('jobs', { slots: 1 }).forward('sink', 'key', Buffer.alloc(size))
   }),
   'State of a slot': onPair(async (size, cluster, peer) => {
-    const faults: Error[] = []
-    cluster.on('fault', (error) => void faults.push(error))
+    // A state above the limit stays with its owner, so the ring does not settle.
+    const fault = new Promise((_, reject) => cluster.on('fault', reject))
     peer.on('fault', () => {})
     let received = 0
     const open = (member: Cluster): Promise<void> => {
@@ -158,9 +158,9 @@ const CHECKS: Record<string, Check> = {
     }
     await open(cluster)
     cluster.setTraits({ weight: 0 })
-    await open(peer)
+    await Promise.race([fault, open(peer)])
     await peer.ring('jobs').runSlot(0, () => {})
-    if (received !== size) throw faults[0]
+    if (received !== size) throw new Error(`the new owner has received ${received} bytes`)
   }),
 
   'Entity key': onEntities((size, probes) => probes.get(text(size)).accept()),
