@@ -4,7 +4,7 @@ import type { SimulateOptions } from './world/simulate-options.js'
 import type { SimulatedWorld } from './world/simulated-world.js'
 import { simulatePlan } from './simulate.js'
 import { simulationPlan } from './world/simulation-faults.js'
-import { runAtExitIfMain } from './unrun-simulations.js'
+import { runAtExitIfMain } from './world/unrun-simulations.js'
 
 /** A simulation that `gyre sim` can run with any seed. Create one with `simulation()`. */
 export interface Simulation {

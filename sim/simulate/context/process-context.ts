@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Cluster, ClusterOptions } from '../../../lib/cluster/index.js'
 import type { Globals } from '../../exec/global-view.js'
-import type { Omission } from '../world/simulate-options.js'
+import type { Omission } from './omissions.js'
 import type { TcpStack } from '../../sockets/tcp-network.js'
 
 /** Real work that a process has requested. */

@@ -1,7 +1,7 @@
 import { SimError } from '../../plans/sim-error.js'
 import { userFrames } from '../context/call-site.js'
 import { type ProcessContext, runOutside } from '../context/process-context.js'
-import { orAllow } from '../world/omissions.js'
+import { orAllow } from '../context/omissions.js'
 
 const MESSAGES: Record<Kind, string> = {
   timer:

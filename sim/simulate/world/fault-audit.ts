@@ -6,7 +6,7 @@ import {
   hadEffect,
 } from '../faults/fault-descriptions.js'
 import { FaultRecorder } from '../faults/fault-recorder.js'
-import { orAllow } from './omissions.js'
+import { orAllow } from '../context/omissions.js'
 import type { RollingDeployer } from './rolling-deployer.js'
 import type { UserProcessManager } from './user-process-manager.js'
 import { labelOf } from './written-plan.js'

@@ -13,6 +13,7 @@ import {
   type SwimNodeOptions,
 } from '../../../lib/membership/core/index.js'
 import type { SafetyCheckRunner } from '../../checks/index.js'
+import type { NetworkOptions } from '../../network/network.js'
 import type { Fault, FaultKind } from '../../plans/plan.js'
 import { SimError } from '../../plans/sim-error.js'
 import { SimulatedMachine } from '../../world/simulated-machine.js'
@@ -35,8 +36,8 @@ import type { SlotChecks } from '../monitors/slot-checks.js'
 import { InjectedFaults } from '../faults/injected-faults.js'
 import { InstrumentedSwimNode } from '../monitors/instrumented-swim-node.js'
 import { OwnershipMonitor } from '../monitors/ownership-monitor.js'
-import type { Omission, SimulateOptions } from './simulate-options.js'
-import { checkDuration, checkWord } from './validate-options.js'
+import type { Omission } from '../context/omissions.js'
+import { checkDuration, checkWord } from './check-values.js'
 
 const nothing = (): void => {}
 const SILENT_LOGGER = { info: nothing, warn: nothing, error: nothing }
@@ -53,6 +54,15 @@ const REAL_NETWORK_OPTIONS: ReadonlySet<string> = new Set([
 
 /** The simulated disk of a node: a key-value map that survives restarts. */
 export type Disk = Map<string, unknown>
+
+interface UserProcessManagerOptions {
+  readonly nodes: number
+  readonly seed?: number | undefined
+  readonly profile?: ProfileName | undefined
+  readonly network?: NetworkOptions | undefined
+  readonly graceMs?: number | undefined
+  readonly allow?: readonly Omission[] | undefined
+}
 
 /**
  * Manages the processes of a user's simulation. It starts, pauses and stops them, and joins them to
@@ -107,7 +117,7 @@ export abstract class UserProcessManager extends SafetyCheckAdapter {
     network,
     graceMs,
     allow = [],
-  }: SimulateOptions) {
+  }: UserProcessManagerOptions) {
     super({ nodes, seed, network, datagramBytes: MAX_DATAGRAM_BYTES })
     this.allowed = allow
     this.profile = profile

@@ -7,8 +7,9 @@ import type { Fault, FaultTrigger } from '../../plans/plan.js'
 import { SimError } from '../../plans/sim-error.js'
 import { FAULTS } from '../../scenarios/faults.js'
 import { FRAGMENT, MESSAGE_KINDS } from '../../scenarios/program-faults.js'
+import { checkDuration, checkWord, reject } from './check-values.js'
 import { MESSAGE_INCIDENTS } from './glitches.js'
-import { OMISSIONS } from './omissions.js'
+import { OMISSIONS } from '../context/omissions.js'
 import { INCIDENTS } from './service-mix.js'
 import { type RandomFaults, SIMULATE_NAMES, type SimulateOptions } from './simulate-options.js'
 
@@ -65,11 +66,6 @@ export function checkOptions(options: SimulateOptions): void {
     throw new SimError('USAGE', 'slotChecks has no effect with checks: false; remove one of them')
   if (!Array.isArray(allow)) reject('allow', "an array, such as ['early-end']", allow)
   for (const omission of allow) checkWord('allow', omission, OMISSIONS)
-}
-
-/** A numeric string, such as the value of an environment variable, works like a number. */
-export function checkDuration(what: string, value: number, unit: string = 'milliseconds'): void {
-  if (Number.isNaN(Number(value))) reject(what, `a number of ${unit}`, value)
 }
 
 function checkNetwork(network: NetworkOptions): void {
@@ -199,14 +195,6 @@ function checkFragment({ with: given }: Fault): void {
     else if (!Number.isInteger(value) || Number(value) < 0)
       reject(`fragment: ${name}`, 'a non-negative integer', value)
   }
-}
-
-export function checkWord(what: string, word: string, known: readonly string[]): void {
-  if (!known.includes(word)) reject(what, `one of ${known.join(', ')}`, word)
-}
-
-function reject(what: string, expected: string, value: unknown): never {
-  throw new SimError('USAGE', `${what}: expected ${expected}, got ${inspect(value)}`)
 }
 
 function checkKind(kind: string): void {
