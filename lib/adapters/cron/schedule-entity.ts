@@ -87,9 +87,13 @@ export class ScheduleEntity extends Entity<ScheduleEnv> {
           ({ status }) => this.#release(status === 'completed'),
         )
 
-  /** Applies the hosts' declarations. Returns undefined if no host declares the schedule. */
-  review(): ScheduleSummary | undefined {
+  /** Applies the hosts' declarations. It returns nothing, because removing a stored result would cost a commit. */
+  review(): void {
     this.#advance()
+  }
+
+  /** Returns undefined if no host declares the schedule. */
+  summary(): ScheduleSummary | undefined {
     const { table, unfinished, last, undeclaredDays } = this.state
     if (table === undefined || undeclaredDays !== undefined) return undefined
     return { timing: table.timing, nextAt: nextDueTime(table), runningAt: unfinished[0], last }

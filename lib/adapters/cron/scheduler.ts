@@ -159,7 +159,9 @@ export class Scheduler implements ScheduleEnv {
     this.stale.delete(name)
     this.reviewing.add(name)
     try {
-      this.summaries.set(name, await this.type.get(name).review())
+      const entity = this.type.get(name)
+      await entity.review()
+      this.summaries.set(name, await entity.summary())
     } catch {
       // The type reports the cause. The summary is kept, so that the schedule is seen to fall behind.
       this.stale.add(name)
