@@ -422,7 +422,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: An entity type or a route receives more calls than it can serve
+          summary: An entity type or a handler receives more calls than it can serve
           description: >-
             Calls are slow or are refused. Run gyre status --all to see what the calls wait for,
             and what helps.

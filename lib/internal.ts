@@ -4,6 +4,7 @@
  */
 export type { LeafRun } from './cluster/index.js'
 export {
+  IncomingRoutedRequest,
   STORE_PROBE_TIMEOUT_MS,
   STORE_TICK_MS,
   StoreWithdrawal,

@@ -10,6 +10,8 @@ export interface Abortable {
   readonly isAborted?: boolean | undefined
   /** Whether the signal is certain to be aborted at a deadline. */
   readonly hasDeadline?: boolean | undefined
+  /** The time at which the caller of a request gives up. */
+  readonly endsAt?: number | undefined
   /**
    * Reports that a handoff has held the work for this time, which postpones a default deadline.
    * Returns false if the caller's connection has little room for further calls.

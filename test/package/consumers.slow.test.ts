@@ -151,7 +151,16 @@ declare module '../../cluster/cluster.js' {
   }
 }
 declare module '../../cluster/rings/cluster-ring.js' {
-  interface ClusterRing { forwardAs(kind: object, ...call: Parameters<ClusterRing['forward']>): Promise<Uint8Array> }
+  interface ClusterRing {
+    forwardAs(kind: object, ...call: Parameters<ClusterRing['forward']>): Promise<Uint8Array>
+    addHandlerLoad(subject: string): {
+      mustWait(lane: string, now: number): boolean
+      wait(lane: string, caller: object, now: number): Promise<boolean>
+      admit(endsAt: number): boolean
+      begin(): object
+      end(run: object, isAbandoned: () => boolean): number
+    }
+  }
 }`,
   )
   t.equal(await compile(), '')
@@ -171,6 +180,7 @@ declare module '../../cluster/rings/cluster-ring.js' {
       'peer-tls',
       'reachability',
       'response-watch',
+      'ring-listener',
     ].map((name) => `lib/adapters/http/${name}.ts`),
     'only these files need the exception',
   )

@@ -94,6 +94,7 @@ export function listenerOf(
     unowned,
     relayed: new RelayedSockets(ring),
     started: new StartedRequests(),
+    load: ring.addHandlerLoad('the HTTP handler'),
   }
   const listen = async (
     request: IncomingMessage,

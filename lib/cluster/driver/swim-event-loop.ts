@@ -6,6 +6,8 @@ import type { Runtime } from '../../runtime/index.js'
 const ON_TIME_TOLERANCE_MS = 2
 /** The interval at which the wall clock is read. */
 const CLOCK_INTERVAL_MS = 10_000
+/** A tick that is this late shows that the event loop has been blocked, or the process paused. */
+const STALL_MS = 500
 
 interface SwimEventLoopDeps {
   readonly node: SwimNode
@@ -42,6 +44,8 @@ export class SwimEventLoop {
   latest = 0
   private clockAt = 0
   private delaysAt = 0
+  /** The time of the latest tick that has followed a stall. */
+  private stalledAt = -Infinity
 
   constructor(deps: SwimEventLoopDeps) {
     this.deps = deps
@@ -52,6 +56,12 @@ export class SwimEventLoop {
   /** Returns the engine's time, in milliseconds since the engine was created. */
   now(): number {
     return (this.latest = Math.max(this.latest, this.deps.runtime.now() - this.startedAt))
+  }
+
+  /** Returns whether a stall has just ended. The sockets may then hold requests of any age. */
+  isStalled(): boolean {
+    const now = this.now()
+    return !this.stopped && (now - this.armedAt >= STALL_MS || now - this.stalledAt <= ON_TIME_TOLERANCE_MS)
   }
 
   /**
@@ -106,6 +116,7 @@ export class SwimEventLoop {
   private tick(armedAt: number): void {
     if (armedAt !== this.armedAt) return
     this.armedAt = Infinity
+    if (this.latest - armedAt >= STALL_MS) this.stalledAt = this.latest
     // The clock has a resolution of one millisecond, so a timer can appear to fire a millisecond
     // early.
     this.latest = Math.max(this.latest, armedAt)

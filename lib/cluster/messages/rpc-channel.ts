@@ -15,11 +15,13 @@ import {
   captureContext,
   isThenable,
 } from '../../runtime/index.js'
+import type { Caller } from './call-backlog.js'
 import type { Link } from './link.js'
 import { type LinkPeer, LinkLiveness, QUIET_MS, UNPROVEN_MS } from './link-liveness.js'
 import { MAX_ENVELOPE_BYTES, ENVELOPE_TOPIC, abortedError } from './message.js'
 import { NEVER_BLOCKED, type PeerSilence } from './peer-silence.js'
 import { errorOfReply } from './remote-error.js'
+import { ReplyReserve } from './reply-reserve.js'
 import type { ServedLinks } from './served-links.js'
 
 /**
@@ -158,6 +160,7 @@ export class RpcChannel {
    */
   private first: QueuedCall | undefined
   private last: QueuedCall | undefined
+  private readonly reserve = new ReplyReserve()
   private calls = 0
   private closed = false
 
@@ -310,11 +313,12 @@ export class RpcChannel {
       // generation would keep every later node alive.
       one.next = undefined
       if (this.first === undefined) this.last = undefined
-      // A withdrawn call remains pending until its deadline.
+      // A call that is withdrawn or late remains pending until its deadline.
       if (call === undefined || one.outgoing.progress?.isWithdrawn) continue
+      const now = this.runtime.now()
+      if (this.reserve.isLate(now, call.endsAt, call.timeoutMs)) continue
       call.isSent = true
-      const timeoutMs = Math.max(1, call.endsAt - this.runtime.now())
-      this.send(one.id, { ...one.outgoing, timeoutMs })
+      this.send(one.id, { ...one.outgoing, timeoutMs: Math.max(1, call.endsAt - now) })
     }
   }
 
@@ -325,7 +329,9 @@ export class RpcChannel {
   rejectQueued(): void {
     let one = this.first
     this.first = this.last = undefined
+    const isUnsent = (id: number): boolean => this.waiting.get(id)?.isSent === false
     for (; one !== undefined; one = one.next) this.end(one.id)?.reject(this.notSentError())
+    for (const id of this.waiting.keys().filter(isUnsent)) this.end(id)?.reject(this.notSentError())
   }
 
   private busyError(): GyreError {
@@ -571,7 +577,8 @@ export type Outcome = Omit<Reply, 'id'>
  * Handles one inbound call and returns the reply, or a promise if the reply is not available
  * immediately. Never throws or rejects.
  */
-export type Serve = (call: Call, asked: Abortable) => Outcome | Promise<Outcome>
+export type Serve = (
+ call: Call, asked: Abortable & Caller, now: number) => Outcome | Promise<Outcome>
 
 /**
  * Serves inbound calls until the connection closes, and then aborts the calls that are still
@@ -619,11 +626,12 @@ export async function serveCalls(
   /** Starts to serve a call, and returns whether its handler has already finished. */
   const begin = (call: Call): boolean => {
     const { id, timeoutMs } = call
-    const answering = new InboundCall(call, runtime.now() + Math.max(1, timeoutMs), tellCaller)
+    const now = runtime.now()
+    const answering = new InboundCall(call, now + Math.max(1, timeoutMs), tellCaller)
     running.add(id, answering)
     stream.inUse = true
     deadlines.watch(answering.endsAt)
-    const outcome = serve(call, answering)
+    const outcome = serve(call, answering, now)
     if (isThenable(outcome)) void outcome.then((later) => finish(id, answering, later))
     else finish(id, answering, outcome)
     return !isThenable(outcome)

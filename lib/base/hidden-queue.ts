@@ -1,0 +1,98 @@
+import { GyreError } from './error.js'
+
+/** The fewest concurrent runs that reveal anything about a queue. */
+const MIN_AHEAD = 4
+/** In a queue, a run that starts behind twice as many runs takes at least this much longer. */
+const MIN_GROWTH = 1.4
+const MIN_DOUBLINGS = 2
+/** The score for finishing in order. An overtaking run loses more than another run gains. */
+const ORDER = { min: 12, max: 32, penalty: 8 }
+/** A run that overtakes within this time has bypassed the queue, as a cache hit does. */
+const BYPASS_MS = 10
+/** The share of a caller's remaining time that the expected duration may take. */
+const USABLE_SHARE = 2 / 3
+const SMOOTHING = 1 / 16
+
+export const QUEUE_TOO_LONG =
+  'the handler would not finish in time, because earlier requests are queued in something that it awaits'
+
+/** Refuses a request for which a `HiddenQueue` has no room. A ring retries that request. */
+export class QueueTooLongError extends GyreError {
+  constructor() {
+    super('BUSY', QUEUE_TOO_LONG)
+  }
+}
+
+/** One asynchronous call of a handler. */
+export interface QueuedRun {
+  readonly startedAt: number
+  /** The number of runs that were unfinished at the start of this run. */
+  readonly ahead: number
+  readonly finishedBefore: number
+}
+
+/**
+ * Detects a queue within a handler, such as that of a connection pool, and predicts its delay. Without a
+ * limit, that queue would grow until the pool serves only callers that have given up.
+ *
+ * A queue has two signs. The runs finish in the order of their start, and their duration is
+ * proportional to the number of runs ahead. Work that runs in parallel lacks one of those signs, however
+ * long it takes, and is never limited.
+ */
+export class HiddenQueue {
+  running = 0
+  private finished = 0
+  private order = 0
+  /** The number of times in a row that the duration has grown with a doubling of the runs ahead. */
+  private doublings = 0
+  /** The run with which the next doubling or halving is compared. */
+  private reference: { readonly ahead: number; readonly durationMs: number } | undefined
+  private msPerRun = 0
+  /** The prediction expires if no run finishes, so that runs that hang cannot close a handler for good. */
+  private validUntil = -Infinity
+
+  /** Whether recent runs have shown both signs of a queue. */
+  get isEvident(): boolean {
+    return this.doublings >= MIN_DOUBLINGS && this.order >= ORDER.min
+  }
+
+  /** Returns whether a run that starts now can be expected to finish well before `endsAt`. */
+  hasRoom(now: number, endsAt: number): boolean {
+    if (!this.isEvident || now > this.validUntil) return true
+    return this.running * this.msPerRun <= USABLE_SHARE * Math.max(0, endsAt - now)
+  }
+
+  begin(now: number): QueuedRun {
+    return { startedAt: now, ahead: this.running++, finishedBefore: this.finished }
+  }
+
+  end(now: number, { startedAt, ahead, finishedBefore }: QueuedRun): void {
+    const durationMs = now - startedAt
+    this.running--
+    const hasOvertaken = 2 * (this.finished - finishedBefore) < ahead
+    if (durationMs < BYPASS_MS && (hasOvertaken || !this.isEvident)) return
+    this.finished++
+    const order = this.order + (hasOvertaken ? -ORDER.penalty : 1)
+    this.order = Math.max(0, Math.min(ORDER.max, order))
+    if (hasOvertaken) return
+    this.validUntil = now + durationMs
+    this.compare(ahead, durationMs)
+  }
+
+  private compare(ahead: number, durationMs: number): void {
+    const { reference } = this
+    if (ahead < MIN_AHEAD) {
+      this.doublings = 0
+      this.reference = undefined
+      return
+    }
+    this.msPerRun += (this.isEvident ? SMOOTHING : 1) * (durationMs / ahead - this.msPerRun)
+    if (reference !== undefined) {
+      const growth = durationMs / reference.durationMs
+      if (ahead >= 2 * reference.ahead) this.doublings = growth < MIN_GROWTH ? 0 : this.doublings + 1
+      else if (2 * ahead > reference.ahead) return
+      else if (growth > 1 / MIN_GROWTH || !this.isEvident) this.doublings = 0
+    }
+    this.reference = { ahead, durationMs }
+  }
+}
