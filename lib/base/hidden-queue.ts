@@ -89,7 +89,8 @@ export class HiddenQueue {
     this.msPerRun += (this.isEvident ? SMOOTHING : 1) * (durationMs / ahead - this.msPerRun)
     if (reference !== undefined) {
       const growth = durationMs / reference.durationMs
-      if (ahead >= 2 * reference.ahead) this.doublings = growth < MIN_GROWTH ? 0 : this.doublings + 1
+      if (ahead >= 2 * reference.ahead)
+        this.doublings = growth < MIN_GROWTH ? 0 : this.doublings + 1
       else if (2 * ahead > reference.ahead) return
       else if (growth > 1 / MIN_GROWTH || !this.isEvident) this.doublings = 0
     }

@@ -173,7 +173,8 @@ export class ShutdownCoordinator {
     rings.close(false)
     // Flush messages first, because peers ignore messages from a member that has left.
     const { disseminator, messenger } = this.deps
-    await Promise.all([disseminator, messenger.ordered].map((one) => one.flush(FLUSH_TIMEOUT_MS)))
+    const senders = [disseminator, messenger.oneWay, messenger.ordered]
+    await Promise.all(senders.map((one) => one.flush(FLUSH_TIMEOUT_MS)))
     // An announcement after the goodbye would make this member alive again.
     this.deps.traits.stop()
     await sayGoodbye(driver.loop, runtime, protocol, this)

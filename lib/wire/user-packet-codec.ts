@@ -18,9 +18,15 @@ export interface Broadcast {
   readonly body: Uint8Array
 }
 
+/** An application message for one member. See `Datagram` in proto/gyre.proto. */
+export interface Datagram {
+  readonly topic: string
+  readonly body: Uint8Array
+}
+
 /** The application payload of a datagram. See `UserPacket` in proto/gyre.proto. */
 export interface UserPacket {
-  readonly datagram?: { readonly topic: string; readonly body: Uint8Array }
+  readonly datagram?: Datagram
   readonly broadcasts?: readonly Broadcast[]
   readonly facts?: readonly Facts[]
   readonly stateLow?: number
@@ -104,6 +110,15 @@ export function encodePosted(posted: Posted): Uint8Array {
 /** Decodes a `Posted` message. Returns undefined if it is malformed. */
 export function decodePosted(bytes: Uint8Array): Posted | undefined {
   return safeDecode(bytes, gyre.Posted.decode, false) as Posted | undefined
+}
+
+export function encodeDatagrams(datagrams: Datagram[]): Uint8Array {
+  return gyre.Datagrams.encode({ datagrams }).finish()
+}
+
+/** Decodes a batch of messages. Returns undefined if it is malformed. */
+export function decodeDatagrams(bytes: Uint8Array): Datagram[] | undefined {
+  return safeDecode(bytes, gyre.Datagrams.decode)?.datagrams as Datagram[] | undefined
 }
 
 export function encodeBroadcasts(broadcasts: readonly Broadcast[]): Uint8Array {

@@ -30,7 +30,7 @@ const STEPS = createContextKey('gyre steps')
 const STEPS_FIELD = 'gyre-steps'
 
 /**
- * Creates an OpenTelemetry span for each request, query and reliable message between members, for
+ * Creates an OpenTelemetry span for each request, query and message with `reliable: true` between members, for
  * each request that a ring forwards, and for each call, commit, message, task and alarm of an
  * entity. The handler's span is a child of the caller's span, even on another member. A new, linked
  * trace without baggage starts for an alarm, for work that a callback starts, and when a chain of

@@ -69,6 +69,12 @@ export class SequenceDeduplicator {
     this.gaps.splice(at, 1, ...remainingGaps.filter(({ from, to }) => from <= to))
     return true
   }
+
+  /** Returns whether any number above `after`, up to and including `upto`, has not been received. */
+  lacks(after: number, upto: number): boolean {
+    if (after >= upto) return false
+    return upto > this.newest || this.gaps.some(({ from, to }) => from <= upto && to > after)
+  }
 }
 
 /** Describes when and how a broadcast arrived. */
@@ -162,6 +168,11 @@ export class BroadcastBuffer {
     return { origin, run, sequence: ordered }
   }
 
+  /** The run and the number of this member's latest broadcast. */
+  get latest(): Pick<Broadcast, 'run' | 'sequence'> {
+    return { run: this.run, sequence: this.sequence }
+  }
+
   /** Creates a local broadcast with the next sequence number, without queueing it. */
   create(topic: string, body: Uint8Array, isOrdered: boolean = false): Broadcast {
     if (this.sequence === MAX_SEQUENCE) this.beginRun(this.run + 1)
@@ -176,11 +187,16 @@ export class BroadcastBuffer {
 
   /** Records that a broadcast has been received, and returns false if it is a duplicate. */
   isNew({ origin, run, sequence }: Broadcast): boolean {
+    return this.arrivedFrom(origin, run)?.take(sequence) ?? false
+  }
+
+  /** Returns the numbers that have arrived from one run of a sender, unless a later run has replaced it. */
+  arrivedFrom(origin: string, run: number): SequenceDeduplicator | undefined {
     const seen = this.seen.get(origin)
-    if (seen !== undefined && seen.run > run) return false
+    if (seen !== undefined && seen.run > run) return undefined
     const current = seen?.run === run ? seen : { run, arrived: new SequenceDeduplicator() }
     this.seen.set(origin, current)
-    return current.arrived.take(sequence)
+    return current.arrived
   }
 
   /** Queues a broadcast for gossip and retains it. */

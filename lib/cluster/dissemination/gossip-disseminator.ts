@@ -19,6 +19,7 @@ import type { MemberRoster } from '../members/member-roster.js'
 import { type MessageCounters, checkBody, checkTopic } from '../messages/message.js'
 import type { Messenger } from '../messages/messenger.js'
 import { BroadcastDispatcher } from './broadcast-dispatcher.js'
+import { BroadcastLossDetector } from './broadcast-loss-detector.js'
 import { BroadcastThrottle } from './broadcast-throttle.js'
 import { BroadcastTree } from './broadcast-tree.js'
 import { type Arrival, BroadcastBuffer, type RetainedBroadcast } from './broadcast-buffer.js'
@@ -83,6 +84,7 @@ export class GossipDisseminator {
   private readonly throttle: BroadcastThrottle
   private readonly dispatcher: BroadcastDispatcher
   private readonly orderedDelivery: OrderedDelivery
+  private readonly losses: BroadcastLossDetector
   private readonly joinOffsets: BroadcastStartPositions
   private readonly rumours: StateGossipQueue
   private readonly stateSync: SharedStateSync
@@ -124,10 +126,16 @@ export class GossipDisseminator {
     const handOn = (broadcast: codec.Broadcast): void => this.dispatcher.dispatch(broadcast)
     const ask = (origin: string): void => void this.joinOffsets.ask(origin)
     const skipped = (origin: string): void => {
-      const what = `some ordered broadcasts from "${origin}" did not arrive in time`
-      const effect = 'so they were skipped; reload any state that is built from these broadcasts'
-      deps.notifier.fault(new GyreError('BROADCASTS_LOST', `${what}, ${effect}`))
+      this.losses.noteReported(origin)
+      this.reportLoss('ordered broadcasts', origin)
     }
+    this.losses = new BroadcastLossDetector({
+      ...deps,
+      broadcasts: this.broadcasts,
+      isPlausibleRun: (run) => this.isPlausibleRun(run),
+      fetchMissed: (from) => void this.fetchMissed(from),
+      lost: (origin) => this.reportLoss('broadcasts', origin),
+    })
     this.orderedDelivery = new OrderedDelivery({ runtime, handOn, ask, skipped })
     this.joinOffsets = new BroadcastStartPositions({
       runtime,
@@ -203,6 +211,7 @@ export class GossipDisseminator {
     }
     if (member.id === this.deps.id) return this.followIncarnation(member, before ?? member)
     this.runPolicy.metPeer()
+    this.losses.follow(member, before)
     this.stateEvents.follow(member, before)
   }
 
@@ -229,6 +238,11 @@ export class GossipDisseminator {
     this.wake()
   }
 
+  /** Returns why this member is not ready, or undefined if it has the shared state. */
+  waitReason(): string | undefined {
+    return this.stateSync.isLoading ? 'the member is loading the shared state' : undefined
+  }
+
   /** The ids of all live members. */
   get liveIds(): string[] {
     return this.deps.roster
@@ -250,6 +264,7 @@ export class GossipDisseminator {
     this.broadcasts.forget(id)
     this.orderedDelivery.forget(id)
     this.joinOffsets.forget(id)
+    this.losses.forget(id)
     this.stateEvents.forget(id)
     this.states.forget(id)
     this.rumours.drop(id)
@@ -264,6 +279,13 @@ export class GossipDisseminator {
     this.dispatcher.stop()
     this.throttle.stop()
     this.orderedDelivery.stop()
+    this.losses.stop()
+  }
+
+  private reportLoss(kind: string, origin: string): void {
+    const what = `some ${kind} from "${origin}" did not arrive in time`
+    const effect = 'so they were skipped; reload any state that is built from these broadcasts'
+    this.deps.notifier.fault(new GyreError('BROADCASTS_LOST', `${what}, ${effect}`))
   }
 
   /**
@@ -356,6 +378,7 @@ export class GossipDisseminator {
     const now = this.deps.runtime.now()
     if (passOn) this.broadcasts.spread(now, broadcast, this.arrival(isLate))
     else this.broadcasts.retain(now, broadcast, this.arrival(isLate))
+    this.losses.arrived(broadcast)
     this.orderedDelivery.take(broadcast)
     return true
   }

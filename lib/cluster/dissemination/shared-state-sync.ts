@@ -18,9 +18,10 @@ const SPREAD_MS = 1_000
 /** The delay between fetching two pages of shared state. */
 const PAGE_MS = 100
 const PAGE_BYTES = 65_536
+/** The longest time for which a new member waits for the shared state before it is ready. */
+const FIRST_FETCH_TIMEOUT_MS = 5_000
 /** The internal topic on which pages of shared state are requested. */
 const STATE_TOPIC = 'state'
-const NO_BYTES = new Uint8Array(0)
 
 interface SharedStateSyncDeps {
   readonly runtime: Runtime
@@ -60,6 +61,8 @@ export class SharedStateSync {
   private fetchFrom: string | undefined
   /** Whether a request to fill a gap is in flight. */
   private filling = false
+  /** Until this time, the first full fetch is awaited. */
+  private loadsUntil = -Infinity
 
   constructor(deps: SharedStateSyncDeps) {
     this.deps = deps
@@ -77,7 +80,15 @@ export class SharedStateSync {
     this.jobs.hash.schedule(BUSY_HASH_MS)
     // Hash comparisons would eventually fetch the state as well, but a new member should not have
     // to wait for them.
-    for (const to of this.deps.roster.sample(1)) this.fetchFirst(to)
+    for (const to of this.deps.roster.sample(1)) {
+      this.loadsUntil = this.deps.runtime.now() + FIRST_FETCH_TIMEOUT_MS
+      this.fetchFirst(to)
+    }
+  }
+
+  /** Whether this member has just joined, and may still lack values that its peers have. */
+  get isLoading(): boolean {
+    return this.deps.runtime.now() < this.loadsUntil && this.deps.roster.live().length > 1
   }
 
   stop(): void {
@@ -155,11 +166,16 @@ export class SharedStateSync {
     this.wake()
   }
 
-  /** Fetches one page of state, and returns whether it contained anything new. */
-  private async page(to: string, facts: readonly Facts[], all: boolean): Promise<boolean> {
+  /** Fetches one page of state, and returns whether it contained anything new, or undefined after a failure. */
+  private async page(
+    to: string,
+    facts: readonly Facts[],
+    all: boolean,
+  ): Promise<boolean | undefined> {
     const { messenger } = this.deps
     const asked = messenger.callInternal(to, STATE_TOPIC, codec.encodeFactsPage({ facts, all }))
-    const page = codec.decodeFactsPage(await asked.catch(() => NO_BYTES))
+    const page = await asked.then(codec.decodeFactsPage, () => undefined)
+    if (page === undefined) return undefined
     if (page.facts.length > 0) messenger.counters.statePages++
     // Do not gossip the result of a full fetch (`all`), because most members already have that
     // state. The peer's own state is the exception, because its gossip may have reached nobody.
@@ -222,13 +238,16 @@ export class SharedStateSync {
 
   /**
    * Fetches the next page of shared state that the peer has and this member lacks. Schedules
-   * another fetch if the page contained anything new.
+   * another fetch if the page contained anything new. A new member also retries a failed fetch.
    */
   private async fetch(from: string): Promise<void> {
-    if (await this.page(from, this.deps.states.digest(), true)) {
-      this.fetchFrom ??= from
+    const hasNews = await this.page(from, this.deps.states.digest(), true)
+    let next = hasNews ? from : undefined
+    if (hasNews === undefined && this.isLoading) [next] = this.deps.roster.sample(1)
+    if (next !== undefined) {
+      this.fetchFrom ??= next
       this.jobs.fetch.schedule(PAGE_MS)
-    }
+    } else this.loadsUntil = -Infinity
     this.wake()
   }
 }

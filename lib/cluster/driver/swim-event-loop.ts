@@ -61,7 +61,10 @@ export class SwimEventLoop {
   /** Returns whether a stall has just ended. The sockets may then hold requests of any age. */
   isStalled(): boolean {
     const now = this.now()
-    return !this.stopped && (now - this.armedAt >= STALL_MS || now - this.stalledAt <= ON_TIME_TOLERANCE_MS)
+    return (
+      !this.stopped &&
+      (now - this.armedAt >= STALL_MS || now - this.stalledAt <= ON_TIME_TOLERANCE_MS)
+    )
   }
 
   /**

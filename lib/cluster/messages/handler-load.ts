@@ -56,8 +56,8 @@ export class HandlerLoad {
     // The caller gets the original promise, so that its handler starts as early as possible.
     void turn.then((mayStart) => {
       const isRefused = !mayStart && !caller.isAborted
-      if (isRefused || this.deps.runtime.now() - arrivedAt >= LATE_MS)
-        this.waited('cpu', '', isRefused)
+      const isLate = isRefused || this.deps.runtime.now() - arrivedAt >= LATE_MS
+      return isLate && this.waited('cpu', '', isRefused)
     })
     return turn
   }
@@ -98,7 +98,9 @@ export class HandlerLoad {
   problem(): OverloadProblem | undefined {
     const now = this.deps.runtime.now()
     const overload = this.detector.overload(now)
-    return overload && overloadProblem(this.subject, overload, ADVICE[overload.bottleneck as Cause], now)
+    return (
+      overload && overloadProblem(this.subject, overload, ADVICE[overload.bottleneck as Cause], now)
+    )
   }
 
   private waited(cause: Cause, key: string, isRefused: boolean): void {

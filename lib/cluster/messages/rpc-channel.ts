@@ -578,7 +578,10 @@ export type Outcome = Omit<Reply, 'id'>
  * immediately. Never throws or rejects.
  */
 export type Serve = (
- call: Call, asked: Abortable & Caller, now: number) => Outcome | Promise<Outcome>
+  call: Call,
+  asked: Abortable & Caller,
+  now: number,
+) => Outcome | Promise<Outcome>
 
 /**
  * Serves inbound calls until the connection closes, and then aborts the calls that are still

@@ -20,7 +20,7 @@ const SEND_METHODS: Readonly<Record<string, (from: Cluster, to: string, body: Bu
     broadcast: (from, _to, body) => from.broadcast('broadcast', body),
     request: (from, to, body) => from.request(to, 'request', body),
     'reliable send': (from, to, body) => from.send(to, 'reliable send', body, { reliable: true }),
-    send: (from, to, body) => from.send(to, 'send', body),
+    send: (from, to, body) => from.send(to, 'send', body, { reliable: false }),
   }
 
 /**

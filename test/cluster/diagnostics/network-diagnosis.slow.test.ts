@@ -87,7 +87,7 @@ t.test(
         )
         clusters[0].state.set('colour', Buffer.from('blue'))
         clusters[1].broadcast('all', Buffer.from('hello'))
-        await clusters[1].send('node-3', 'one', Buffer.from('you'))
+        await clusters[1].send('node-3', 'one', Buffer.from('you'), { reliable: false })
         await world.until(() => clusters[3].state.get('colour', 'node-0') !== undefined, 5_000)
         await world.until(() => news.length === 2, 5_000)
         isClosed = false

@@ -70,7 +70,7 @@ t.test('watchPackets() reports sent and received datagrams, up to a rate limit',
     endBad()
     b.handle('hint', () => {})
     seen.length = 0
-    for (let i = 0; i < 500; i++) void a.send(b.id, 'hint', Buffer.from('x'))
+    for (let i = 0; i < 500; i++) void a.send(b.id, 'hint', Buffer.from('x'), { reliable: false })
     await world.sleep(3_000)
     t.ok(seen.length > 100 && seen.length < 320, `${seen.length} datagrams are reported`)
     t.ok(

@@ -58,13 +58,16 @@ t.test('a burst that fits into its timeout runs in order, between reads', async 
   t.equal(longestMs, 4)
 })
 
-t.test('a stream that yields after each slow call still moves its calls into the backlog', async (t) => {
-  const { call, names, turn } = rig()
-  call('first', 10)
-  await turn()
-  call('second', 10)
-  t.same(names(), ['first'])
-})
+t.test(
+  'a stream that yields after each slow call still moves its calls into the backlog',
+  async (t) => {
+    const { call, names, turn } = rig()
+    call('first', 10)
+    await turn()
+    call('second', 10)
+    t.same(names(), ['first'])
+  },
+)
 
 t.test('the excess of a burst is refused before its deadline', async (t) => {
   const { loop, call, drain } = rig()
@@ -81,7 +84,9 @@ t.test('a lasting overload leaves the handlers half of the timeout, and is repor
   }
   t.ok(loop.started.length >= 300)
   t.ok(loop.started.slice(-50).every(({ leftMs }) => leftMs >= 2_500))
-  t.match(loop.report().problems, [{ message: 'the handler is overloaded, and its calls wait for the CPU' }])
+  t.match(loop.report().problems, [
+    { message: 'the handler is overloaded, and its calls wait for the CPU' },
+  ])
 })
 
 t.test('late calls with a short timeout do not shorten the wait of other calls', async (t) => {

@@ -21,11 +21,11 @@ function inCluster(
 }
 
 t.test('send()', async (t) => {
-  t.test('delivers a message over UDP, or over TCP if it is reliable', async (t) => {
+  t.test('delivers a message as a datagram, or waits for its handler', async (t) => {
     await inCluster(3, async (world, [a, b]) => {
       const got: Message[] = []
       const remove = b.handle('news', (message) => void got.push(message))
-      await a.send('node-1', 'news', bytes('quick'))
+      await a.send('node-1', 'news', bytes('quick'), { reliable: false })
       await a.send(b.self, 'news', bytes('sure'), { reliable: true })
       t.same(
         got.map(({ topic, body, from, kind }) => [topic, text(body), from, kind]),
@@ -50,8 +50,9 @@ t.test('send()', async (t) => {
       const big = new Uint8Array(1_400)
       const huge = new Uint8Array(9 * 1_024 * 1_024)
       const say = (...args: Parameters<Cluster['send']>): Promise<void> => a.send(...args)
-      await t.rejects(say('node-1', 't', big), { code: 'MESSAGE_TOO_LARGE' })
+      await t.rejects(say('node-1', 't', big, { reliable: false }), { code: 'MESSAGE_TOO_LARGE' })
       await t.rejects(say('node-1', 't', huge, { reliable: true }), { code: 'MESSAGE_TOO_LARGE' })
+      await t.rejects(say('node-1', 't', huge), { code: 'MESSAGE_TOO_LARGE' })
       await t.rejects(say('nobody', 't', bytes('')), { code: 'UNKNOWN_MEMBER' })
       await t.rejects(say('nobody', 't', bytes(''), { reliable: true }), { code: 'UNKNOWN_MEMBER' })
       await t.rejects(say('node-1', '', bytes('')), { code: 'BAD_OPTION' })

@@ -143,20 +143,23 @@ t.test('work that runs in parallel is not mistaken for a queue', async (t) => {
   }
 })
 
-t.test('a pool with random service times is limited to the timeout, despite cache hits', async (t) => {
-  const freeAt = Array(10).fill(0)
-  let [queries, late] = [0, 0]
-  const query = (random, now) => {
-    if (random() < 0.3) return 1
-    const at = freeAt.indexOf(Math.min(...freeAt))
-    freeAt[at] = Math.max(now, freeAt[at]) - 100 * Math.log(random())
-    queries++
-    if (freeAt[at] > now + 5_000) late++
-    return freeAt[at] - now
-  }
-  refusedShare(() => 1_400, query, 5_000)
-  t.ok(queries > 11_000 && late < 0.1 * queries, `${late} of ${queries} queries are late`)
-})
+t.test(
+  'a pool with random service times is limited to the timeout, despite cache hits',
+  async (t) => {
+    const freeAt = Array(10).fill(0)
+    let [queries, late] = [0, 0]
+    const query = (random, now) => {
+      if (random() < 0.3) return 1
+      const at = freeAt.indexOf(Math.min(...freeAt))
+      freeAt[at] = Math.max(now, freeAt[at]) - 100 * Math.log(random())
+      queries++
+      if (freeAt[at] > now + 5_000) late++
+      return freeAt[at] - now
+    }
+    refusedShare(() => 1_400, query, 5_000)
+    t.ok(queries > 11_000 && late < 0.1 * queries, `${late} of ${queries} queries are late`)
+  },
+)
 
 t.test('runs that hang do not close a handler for good', async (t) => {
   const queue = new HiddenQueue()

@@ -139,7 +139,7 @@ t.test('the heartbeat thread owns the UDP socket and reports its errors', severa
   for (let i = 0; i < 60; i++) one.ring(`ring ${i}`, { slots: 1, hangMs: i === 0 ? 100 : 5_000 })
   const got: string[] = []
   two.handle('hi', ({ body }) => void got.push(String(body)))
-  await one.send('two', 'hi', Buffer.from('there'))
+  await one.send('two', 'hi', Buffer.from('there'), { reliable: false })
   await until(() => got.length > 0)
   const heartbeat = new HeartbeatThread(1_000)
   const bound = await heartbeat.bind(parseEndpoint('127.0.0.1:0'))

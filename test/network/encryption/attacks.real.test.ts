@@ -255,7 +255,7 @@ t.test('messages that are replayed to a different member are dropped', async (t)
   const rings = all.map((one) => one.ring('jobs', { slots: 64 }))
   await Promise.all(rings.map((ring) => ring.settled()))
   recorded.length = 0
-  await m0.send('m1', 'pay', Buffer.from('once'))
+  await m0.send('m1', 'pay', Buffer.from('once'), { reliable: false })
   m0.setTraits({ weight: 0.1 })
   let most = 0
   for (let i = 0; i < 100; i++) {

@@ -21,7 +21,15 @@ import { hash32String } from '../../../base/hash.js'
  */
 interface ReadPart extends Pick<
   RingPart,
-  'rules' | 'voters' | 'since' | 'leaving' | 'hanging' | 'handsOff' | 'balanceId' | 'version'
+  | 'rules'
+  | 'voters'
+  | 'since'
+  | 'leaving'
+  | 'hanging'
+  | 'handsOff'
+  | 'hasKeyList'
+  | 'balanceId'
+  | 'version'
 > {
   readonly sent: SentRules
   /**
@@ -68,8 +76,20 @@ function readPart(part: RingPart): ReadPart {
   const { rules, rulesData, next, nextData, voters, since, leaving, hanging, balanceId } = part
   const nextKey = next === '' ? undefined : readRules(nextData).key
   const sent = readRules(rulesData)
-  const { handsOff, version } = part
-  return { rules, voters, since, leaving, hanging, handsOff, balanceId, version, sent, nextKey }
+  const { handsOff, hasKeyList, version } = part
+  return {
+    rules,
+    voters,
+    since,
+    leaving,
+    hanging,
+    handsOff,
+    hasKeyList,
+    balanceId,
+    version,
+    sent,
+    nextKey,
+  }
 }
 
 /** Returns the ring metadata of every other live member that has opened the ring. */

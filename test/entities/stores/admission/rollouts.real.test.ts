@@ -59,7 +59,8 @@ async function startService(t: Test, store: EntityStore) {
   async function expectRefusal(mistaken: EntityStore, why: RegExp): Promise<Host> {
     const host = await startHost(t, mistaken, seeds)
     await until(() => host.faults.length > 0 || host.isReady())
-    t.match(host.cluster.readiness(), { ready: false, reasons: [why] }, String(why))
+    t.equal(host.isReady(), false)
+    t.match(host.cluster.readiness().reasons.join(), why, String(why))
     t.equal(host.hasOwned, false)
     return host
   }

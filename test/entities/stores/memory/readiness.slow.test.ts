@@ -109,7 +109,10 @@ t.test('the first host of a type in a running cluster does not wait for a dead s
   await withTables({ nodes: 3, started: 0 }, async (tables, world) => {
     isolate(world, 2)
     await world.join(1)
-    t.ok(isReady(await tables.start(0)))
+    const host = await tables.start(0)
+    // Only the exchange of the shared state is awaited.
+    await world.sleep(100)
+    t.ok(isReady(host))
   })
 })
 
