@@ -17,6 +17,7 @@ import {
   measureScale,
   measureSqliteKills,
 } from './crashes.js'
+import { measureCallIds } from './call-ids.js'
 import { describeDeploys, measureDeploys } from './deploys.js'
 import { measureListing } from './listing.js'
 import { measureLogs } from './logs.js'
@@ -190,6 +191,20 @@ function describeScale(result) {
   ]
 }
 
+function describeCallIds(stores) {
+  const rows = Object.entries(stores).flatMap(([store, cases]) => {
+    return cases.map(({ keys, ids, callers, plainMicros, idMicros }) => [
+      label(store),
+      ...[keys, ids, callers, plainMicros, idMicros].map((value) => formatNumber(value)),
+      (idMicros / plainMicros).toFixed(1),
+    ])
+  })
+  return table('CPU time of a write with and without a callId, including the database', [
+    ['Store', 'Entities', 'Ids per entity', 'Callers', 'Plain, µs', 'With an id, µs', 'Ratio'],
+    ...rows,
+  ])
+}
+
 function describeLogs(stores) {
   const size = (bytes) => (bytes < 1e6 ? `${bytes / 1e3} kB` : `${bytes / 1e6} MB`)
   const rows = Object.entries(stores).flatMap(([store, logs]) => {
@@ -254,6 +269,7 @@ const PARTS = {
   heap: [measureHeap, describeHeap],
   scale: [measureScale, describeScale],
   logs: [measureLogs, describeLogs],
+  callIds: [measureCallIds, describeCallIds],
   listing: [measureListing, describeListing],
   watchers: [measureWatchers, describeWatchers],
 }
@@ -297,6 +313,9 @@ const DEFAULTS = {
   logBytes: 100_000_000,
   logAppends: 1_000,
   logRounds: 7,
+  rememberedIds: 100_000,
+  idCalls: 10_000,
+  idRounds: 3,
   watchers: 1_000,
   broadcasts: 100,
 }

@@ -1,13 +1,12 @@
 // The part of the entities benchmark that compares the costs of a short log and a long log.
 import { randomBytes } from 'node:crypto'
-import { createRequire } from 'node:module'
 import { until } from '../../test/support/until.js'
 import { median, sleep } from '../report.js'
 import { loadBuild } from './build.js'
+import { connect } from './connect.js'
 import { descendantCpuMs } from './costs.js'
 import { withServers } from './servers.js'
 
-const require = createRequire(import.meta.url)
 const SHORT_BYTES = 100_000
 const ENTRY_BYTES = 200
 /** The number of entries that one call appends while a log is being filled. */
@@ -17,19 +16,6 @@ const READ_ENTRIES = 50
 const PAGE_ENTRIES = 40
 /** The time without a write after which the background work is assumed to have finished. */
 const QUIET_MS = 200
-
-/** Returns a store, and a function that closes its connections. */
-function connect(gyre, { system, address }) {
-  if (system === 'postgres') {
-    const pool = new (require('pg').Pool)({ connectionString: address })
-    return [gyre.postgresStore({ query: (...args) => pool.query(...args) }), () => pool.end()]
-  }
-  if (system === 'sqlite') return [gyre.sqliteStore(address), () => {}]
-  if (system !== 'redis') return [gyre.memoryStore(), () => {}]
-  const client = new (require('ioredis').Redis)({ path: address })
-  const evaluate = (script, keys, args) => client.eval(script, keys.length, ...keys, ...args)
-  return [gyre.redisStore({ evaluate }), () => client.quit()]
-}
 
 /** Returns a store that counts the bytes that are written to `store`, and the rows that are loaded. */
 function counting(store, counts) {
@@ -79,7 +65,7 @@ async function fill(room, counts, bytes) {
 }
 
 /** Returns the average costs of an operation. The CPU time includes that of the database. */
-async function average(counts, times, operation) {
+export async function average(counts, times, operation) {
   const sample = () => {
     const { user, system } = process.cpuUsage()
     return { ...counts, cpuMicros: user + system + 1_000 * descendantCpuMs() }
@@ -105,7 +91,7 @@ async function measureRoom(room, counts, appends) {
 }
 
 /** Whether both members own slots, and no slot is moving. Their shares need not be equal. */
-function isStable(cluster) {
+export function isStable(cluster) {
   const [{ settled, unowned, moving, shares }] = cluster.status().rings
   const owners = shares.filter(({ owned }) => owned > 0).length
   return cluster.readiness().ready && settled && unowned + moving === 0 && owners === 2

@@ -13,6 +13,7 @@ export {
   type EntitySender,
   type EntitySocket,
   type EntityStub,
+  type EntityStubOptions,
   type EntityWatchOptions,
   type RegisteredEntities,
 } from './definition/entity.js'

@@ -24,9 +24,9 @@ class Order extends Entity {
   setDefaultCurrency(currency: string): void {
     this.state.currency ??= currency
   }
-  submit(tenant: string, { body }: { body: string }): void {
+  add({ body }: { body: string }): void {
     if (body === 'bad') throw new Error('the job is invalid')
-    this.state = { tenant, body }
+    this.state = { tenant: this.key, body }
   }
 }
 

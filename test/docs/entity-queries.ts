@@ -83,6 +83,7 @@ export async function checkView(
     await encoded.get('a').put({ text: '\0\ud800' })
     await boxes.get('destroyed').put(1)
     await boxes.get('destroyed').remove()
+    await boxes.get('remembered', { callId: 'a' }).remove()
     const table = store.open({ type: 'damaged', cluster, ring: boxes.ring })
     for (const [at, data] of DAMAGED.entries())
       await table.commit(`${at}`, undefined, { etag: 'e', data })

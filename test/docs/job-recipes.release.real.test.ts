@@ -8,7 +8,7 @@ import { startReceiver } from '../support/receiver.js'
 import { until } from '../support/until.js'
 import * as jobs from './job-recipes.js'
 
-// Runs the idempotency recipes of docs/guides/job-recipes.md while PostgreSQL is frozen.
+// Submits jobs with call ids to the queue of docs/guides/job-recipes.md while PostgreSQL is frozen.
 
 const OUTAGE_MS = 40_000
 const logger = { debug() {}, info() {}, warn() {}, error() {} }
@@ -60,11 +60,10 @@ t.test('each job is applied once across an outage of 40 s', { skip: noPostgres }
     jobs.METHODS.map((method) => jobs.submitAll(types, method, () => {})),
   )
   await outage
-  await until(() => new Set(delivered).size === 3 * jobs.SUBMISSIONS, 180_000)
+  await until(() => new Set(delivered).size === 2 * jobs.SUBMISSIONS, 180_000)
   await sleep(3_000)
-  const [plain, entity, recent] = jobs.METHODS.map((one) => jobs.arrivalsOf(one, delivered))
+  const [plain, withIds] = jobs.METHODS.map((one) => jobs.arrivalsOf(one, delivered))
   t.ok(Math.min(...repetitions) > 0, `the clients have repeated ${repetitions} calls`)
   t.ok(plain.flat().length > jobs.SUBMISSIONS, `the control has ${plain.flat().length} jobs`)
-  t.same(entity.flat().sort(), jobs.jobsOf('entity').flat().sort())
-  t.same(recent, jobs.jobsOf('recent'), 'the recent keys also keep the order')
+  t.same(withIds, jobs.jobsOf('callId'))
 })

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import type { Cluster } from 'gyre'
-import { type EntityStore, entities, memoryStore, testEntity } from 'gyre/entities'
+import { type EntityStore, entities, memoryStore } from 'gyre/entities'
 import { type Simulation, simulate } from 'gyre/sim'
 import t from 'tap'
 import { rounds } from '../support/rounds.js'
@@ -138,16 +138,6 @@ t.test('a cancelled delivery or queued job is listed as failed, and is not retri
   }
 })
 
-t.test('the recent keys return the first result, for 1,000 jobs', async (t) => {
-  const { IdempotentQueue } = await recipes.page.load('recent.js')
-  const recent = Array.from({ length: 999 }, (_, n) => [`old-${n}`, -1])
-  const state = { attempts: 0, recent }
-  const { stub }: any = testEntity(IdempotentQueue, { state } as never)
-  const positions = []
-  for (const id of ['a', 'a', 'old-0', 'b', 'old-0']) positions.push(await stub.add({ id }))
-  t.same(positions, [0, 0, -1, 1, 2])
-})
-
 for (let seed = 1; seed <= rounds(20, 1); seed++) {
   t.test(`each job is applied once across an outage of 40 s, with seed ${seed}`, async (t) => {
     const faults = [{ kind: 'store', atMs: 10_000, forMs: 40_000, nodes: [0, 1, 2] }] as const
@@ -162,15 +152,14 @@ for (let seed = 1; seed <= rounds(20, 1); seed++) {
       })
       const repetitions = await Promise.all(submitting)
       // The outcome of a task is stored with a backoff after an outage.
-      const isWaiting = () => new Set(arrivals.map(({ id }) => id)).size < 3 * jobs.SUBMISSIONS
+      const isWaiting = () => new Set(arrivals.map(({ id }) => id)).size < 2 * jobs.SUBMISSIONS
       while (isWaiting() && world.now < 200_000) await world.sleep(1_000)
       await world.sleep(rounds(90_000, 3_000))
       const received = arrivals.map(({ id }) => id)
-      const [plain, entity, recent] = jobs.METHODS.map((one) => jobs.arrivalsOf(one, received))
+      const [plain, withIds] = jobs.METHODS.map((one) => jobs.arrivalsOf(one, received))
       t.ok(Math.min(...repetitions) > 0, `the clients have repeated ${repetitions} calls`)
       t.ok(plain.flat().length > jobs.SUBMISSIONS, `the control has ${plain.flat().length} jobs`)
-      t.same(entity.flat().sort(), jobs.jobsOf('entity').flat().sort())
-      t.same(recent, jobs.jobsOf('recent'), 'the recent keys also keep the order')
+      t.same(withIds, jobs.jobsOf('callId'))
     })
   })
 }

@@ -8,7 +8,7 @@ export const SUBMISSIONS = 200
 const TENANTS = 20
 
 /** The ways to submit a job. `plain` is the control, which has no idempotency key. */
-export const METHODS = ['plain', 'entity', 'recent'] as const
+export const METHODS = ['plain', 'callId'] as const
 export type Method = (typeof METHODS)[number]
 export type Types = Record<string, any>
 
@@ -24,28 +24,23 @@ export async function loadRecipes(folder: string): Promise<Recipes> {
   const [imports, ...statements] = page.fragment("'deliveries'").split('\n\n')
   const body = `${statements.join('\n')}\nreturn { deliveries, failures }`
   page.save('run.js', `${imports}\nexport async function run(cluster, store, receiver) {${body}}`)
-  page.save('submission.js', page.fragment('class Submission'))
-  page.save('recent.js', page.fragment('class IdempotentQueue'))
-  const names = ['run', 'delivery', 'queue', 'submission', 'recent']
+  const names = ['run', 'delivery', 'queue']
   const modules = await Promise.all(names.map((name) => page.load(`${name}.js`)))
-  const { run, Failures, Queue, Submission, IdempotentQueue } = Object.assign({}, ...modules)
+  const { run, Failures, Queue } = Object.assign({}, ...modules)
   function registerQueues(cluster: Cluster, store: EntityStore, receiver: string): Types {
     const register = (name: string, type: never, env?: object) => {
       return entities(cluster, name, type, { store, env } as never)
     }
     const failures = register('failures', Failures as never)
     const queues = register('queues', Queue as never, { receiver, failures })
-    const recent = register('recent', IdempotentQueue as never, { receiver, failures })
-    const submissions = register('submissions', Submission as never, { queues })
-    return { failures, queues, recent, submissions }
+    return { failures, queues }
   }
   return { page, runDeliveries: run, registerQueues }
 }
 
 export function submit(types: Types, method: Method, tenant: string, id: string): Promise<unknown> {
   const job = { id, body: '{}' }
-  if (method === 'entity') return types.submissions.get(job.id).submit(tenant, job)
-  return types[method === 'plain' ? 'queues' : 'recent'].get(tenant).add(job)
+  return types.queues.get(tenant, { callId: method === 'plain' ? undefined : id }).add(job)
 }
 
 /** The ids of the jobs of each tenant, in the order of their submission. */

@@ -106,7 +106,7 @@ async function passesTests(t: Test, program: string): Promise<void> {
   const env = { PATH: [dirname(program), join(cwd, 'node_modules/.bin')].join(delimiter) }
   const { scripts } = JSON.parse(read('package.json'))
   const { stdout } = await run(scripts.test, [], { cwd, env, shell: true })
-  t.match(stdout, / pass 3\n.* fail 0\n/)
+  t.match(stdout, / pass 4\n.* fail 0\n/)
 }
 
 t.test(`its tests pass on Node.js ${process.version}`, (t) => passesTests(t, process.execPath))

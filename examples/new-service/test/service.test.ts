@@ -40,3 +40,23 @@ test('the service counts every visit through a partition, a kill and a shutdown'
     await expectVisits(1, 5)
   })
 })
+
+test('a client that retries with its Idempotency-Key through a crash is counted once', async () => {
+  await simulate({ nodes: 3, seed: 1, program }, async (world) => {
+    const visit = async (node: number, user: number) => {
+      const headers = { 'idempotency-key': 'first-visit' }
+      return (await fetch(`http://node-${node}:3000/visits/user-${user}`, { headers })).text()
+    }
+    await world.sleep(5_000)
+
+    // The client loses the responses. Some visits have been counted by the time of the crash.
+    for (let user = 0; user < 10; user++) {
+      visit(0, user).catch(() => {})
+      await world.sleep(1)
+    }
+    world.kill(0)
+
+    for (let user = 0; user < 10; user++) assert.equal(await visit(1, user), '1\n')
+    await expectVisits(2, 2)
+  })
+})

@@ -1,5 +1,6 @@
 import { FieldReader, FieldWriter } from '../../internal.js'
 import { type Call, type Outcome, type Retry, isKey, isRetry, isString, isTime } from './call.js'
+import { MAX_CALL_ID_TTL_MS, isDigest } from './call-id.js'
 import { isFailure } from './failure.js'
 
 // proto/entity-calls.proto defines these frames.
@@ -26,6 +27,8 @@ const CALL = {
   afterSeq: 19,
   quotedArgs: 20,
   maxWaitMs: 21,
+  callId: 22,
+  inheritedTtlMs: 23,
 } as const
 
 const OUTCOME = {
@@ -55,6 +58,8 @@ const RETRY = {
   hasWaited: 14,
 } as const
 
+/** Release 0.8.0 would ignore the id of a call, but refuses a method that it does not know. */
+const CALL_ID_SUFFIX = ' (with a callId, which needs a newer gyre)'
 const NONE: string[] = []
 const writer = new FieldWriter()
 /** Consecutive calls usually have the same method and caller. */
@@ -64,8 +69,9 @@ let lastCaller = ''
 type Mutable<T> = { -readonly [K in keyof T]: T[K] }
 
 export function encodeCall(id: number, call: Call): Uint8Array {
-  const { args, after } = call
-  writer.number(CALL.id, id).text(CALL.key, call.key).text(CALL.method, call.method)
+  const { args, after, callId } = call
+  const method = callId === undefined ? call.method : call.method + CALL_ID_SUFFIX
+  writer.number(CALL.id, id).text(CALL.key, call.key).text(CALL.method, method)
   if (args.every(isWellFormed)) for (const text of args) writer.text(CALL.args, text)
   else for (const text of args) writer.text(CALL.quotedArgs, JSON.stringify(text))
   writer
@@ -85,6 +91,8 @@ export function encodeCall(id: number, call: Call): Uint8Array {
     .text(CALL.instance, call.instance)
     .number(CALL.maxWaitMs, call.maxWaitMs ?? 0)
   if (after !== undefined) writer.text(CALL.afterCaller, after[0]).number(CALL.afterSeq, after[1])
+  if (callId !== undefined)
+    writer.text(CALL.callId, callId).number(CALL.inheritedTtlMs, call.inheritedTtlMs ?? 0)
   return writer.finish()
 }
 
@@ -110,6 +118,8 @@ export function decodeCall(frame: Uint8Array): (Call & { readonly id: number }) 
     trace: undefined,
     instance: undefined,
     after: undefined,
+    callId: undefined,
+    inheritedTtlMs: undefined,
   }
   const reader = new FieldReader(frame)
   try {
@@ -129,12 +139,19 @@ export function decodeCall(frame: Uint8Array): (Call & { readonly id: number }) 
   } catch {
     return undefined
   }
+  if (call.callId !== undefined) {
+    const isValid = isDigest(call.callId) && (call.inheritedTtlMs ?? 0) <= MAX_CALL_ID_TTL_MS
+    if (!isValid || !call.method.endsWith(CALL_ID_SUFFIX)) return undefined
+    call.method = call.method.slice(0, -CALL_ID_SUFFIX.length)
+  } else if (call.inheritedTtlMs !== undefined) return undefined
   return isKey(call.key) && isTime(call.startedAt) ? call : undefined
 }
 
 function readRareField(reader: FieldReader, field: number, call: Mutable<Call>): void {
   if (field === CALL.flags) call.flags = reader.number()
   else if (field === CALL.maxWaitMs) call.maxWaitMs = reader.number() || undefined
+  else if (field === CALL.callId) call.callId = reader.text()
+  else if (field === CALL.inheritedTtlMs) call.inheritedTtlMs = reader.number() || undefined
   else if (field === CALL.step) call.step = reader.text()
   else if (field === CALL.chain) call.chain = append(call.chain, reader.text())
   else if (field === CALL.finished) call.finished = reader.numbers()

@@ -8,6 +8,7 @@ import type { FinishedCalls } from './finished-calls.js'
 /** The highest time that a `Date` can represent. */
 export const MAX_TIME_MS = 8.64e15
 const MAX_KEY_BYTES = 1_024
+export const KEY_RULE: string = `a string of 1 to ${MAX_KEY_BYTES} bytes without NUL or lone surrogates`
 /** A shorter value takes less memory than its call, so the limits on the number of calls bound it. */
 export const MIN_CHARGED_LENGTH = 1_024
 
@@ -74,6 +75,10 @@ export interface Call {
   readonly instance?: string | undefined
   /** The message that must have been handled before this message may run. */
   readonly after?: readonly [caller: string, seq: number] | undefined
+  /** The digest of the id under which the entity remembers the outcome. It can outlive `caller` and `seq`. */
+  readonly callId?: string | undefined
+  /** How long `callId` is remembered, if it is derived from the id of the call in which this call is nested. */
+  readonly inheritedTtlMs?: number | undefined
 }
 
 /** The response to an attempt without an outcome, in its wire form. `decodeRetry` interprets it. */
@@ -169,9 +174,8 @@ export function isKey(key: unknown): key is string {
 /** @throws GyreError `BAD_KEY` */
 export function checkKey(type: string, key: unknown): void {
   if (isKey(key)) return
-  const expected = `a string of 1 to ${MAX_KEY_BYTES} bytes without NUL or lone surrogates`
   const got = typeof key === 'string' ? formatValue(key.slice(0, 64)) : typeof key
-  throw new GyreError('BAD_KEY', `${type}: expected the key to be ${expected}, got ${got}`)
+  throw new GyreError('BAD_KEY', `${type}: expected the key to be ${KEY_RULE}, got ${got}`)
 }
 
 /** Names an entity in errors and in call chains. */

@@ -4,7 +4,7 @@ const KEY = Symbol('key')
 const INVOKE = Symbol('invoke')
 
 /** Handles a call of a stub's method. */
-export type Invoke = (key: string, method: string, args: unknown[]) => unknown
+export type Invoke = (key: string, method: string, args: unknown[], callId?: string) => unknown
 
 /** The view that a turn has of a type to which it sends messages. */
 export interface Receiver {
@@ -14,6 +14,11 @@ export interface Receiver {
 
 /** The receivers, by the objects that `entities()` has returned. */
 export const receivers: WeakMap<object, Receiver> = new WeakMap()
+
+/** Returns `invoke`, or a function that passes the digest of a call's id to it. */
+export function withCallId(invoke: Invoke, callId: string | undefined): Invoke {
+  return callId === undefined ? invoke : (key, method, args) => invoke(key, method, args, callId)
+}
 
 /** Returns a function that creates stubs with the given methods. Stubs share one prototype. */
 export function stubFactory(methods: Iterable<string>): (key: string, invoke: Invoke) => object {

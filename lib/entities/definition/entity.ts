@@ -51,6 +51,18 @@ export type EntitySender<E> = {
     : never
 }
 
+/** Options of `get`. */
+export interface EntityStubOptions {
+  /**
+   * An id that the client has chosen for one call, such as the header `Idempotency-Key`. If the entity
+   * remembers the id, the call returns the first result or error without running the method. With
+   * another method or other arguments, it fails with `CALL_ID_REUSED`. The id is a string of 1 to 1,024
+   * bytes.
+   * @default every call runs
+   */
+  readonly callId?: string | undefined
+}
+
 /** Options of `watch`. */
 export interface EntityWatchOptions {
   /**
@@ -110,6 +122,15 @@ export interface Entities<E> {
   readonly name: string
   /** The ring that assigns the keys of this type to members. */
   readonly ring: ClusterRing
+  /**
+   * Returns a stub for one call that a client can safely repeat.
+   *
+   * @example
+   * await meters.get(tenant, { callId: request.headers['idempotency-key'] }).record(units)
+   *
+   * @throws GyreError `BAD_KEY`, `BAD_OPTION`
+   */
+  get(key: string, options: EntityStubOptions | undefined): EntityStub<E>
   /**
    * Returns a stub for the entity with this key. A stub is cheap, and stays valid when the entity
    * moves. A key is a string of 1 to 1,024 bytes.

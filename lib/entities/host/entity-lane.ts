@@ -11,8 +11,10 @@ import {
   isRetry,
 } from '../calls/call.js'
 import { failureOf } from '../calls/failure.js'
+import { withCall } from '../logs/call-log.js'
+import { CallSearch } from '../logs/call-search.js'
 import { dropped, mapLogs, withRechecks } from '../logs/log-changes.js'
-import { isBacklogged } from '../logs/log-turn.js'
+import { BACKLOG, isBacklogged } from '../logs/log-turn.js'
 import { type EntityRecord, emptyRecord, rowOf } from '../records/entity-record.js'
 import { failedTasksOf, forgetKept } from '../records/kept-tasks.js'
 import {
@@ -28,11 +30,12 @@ import {
   renewReceipts,
 } from '../records/receipts.js'
 import { parseRecord } from '../records/record-parser.js'
+import { callLogOf, isReservedLog } from '../records/stored-calls.js'
 import type { EntityRow } from '../stores/entity-store.js'
 import { type Shortage, complete } from '../stores/row-access.js'
 import { SocketOutput } from '../sockets/socket-output.js'
 import { type Identity, Turn, type TurnOwner } from '../turns/turn.js'
-import { outcomeOf } from '../turns/turn-outcome.js'
+import { isRemembered, outcomeOf } from '../turns/turn-outcome.js'
 import { POLL_MS } from '../work/wake-scheduler.js'
 import type { StoredTurn, Work, WorkEdit } from '../work/work-host.js'
 import type { Interruptible } from './handoff-guard.js'
@@ -54,6 +57,7 @@ import type { Requester, RoomRequests } from './room-requests.js'
 import { StoreOperation } from './store-operation.js'
 
 const MOVING: Retry = { retry: 'the entity is moving to another member' }
+const BACKLOGGED: Retry = { retry: BACKLOG, isLasting: true }
 /** How long a message waits behind the earlier messages of its batch, and so delays other calls. */
 const MAX_BATCH_WAIT_MS = 500
 
@@ -266,11 +270,14 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
       return !this.isUsingStore && this.loadFor(job)
     const record = this.record ?? this.open(row)
     if (record === undefined || (this.entity.soloTurns && !this.isSettled)) return false
-    if (record.logs !== undefined && this.isWritingPages && isBacklogged(record.logs)) return false
+    const hasBacklog = record.logs !== undefined && isBacklogged(record.logs)
+    if (hasBacklog && this.isWritingPages) return false
     const { host } = this
     const now = host.now()
-    const refusal = this.refusalOf(job, record, now)
-    if (refusal === undefined && (this.holdsAlarm(job, record) || !this.mayStart(job, now)))
+    const refusal =
+      this.refusalOf(job, record, now) ?? (hasBacklog && job.call.callId ? BACKLOGGED : undefined)
+    const isHeld = refusal === undefined && (this.holdsAlarm(job, record) || this.isSearching(job, record))
+    if (isHeld || (refusal === undefined && !this.mayStart(job, now)))
       return false
     this.dequeue(job)
     if (refusal === undefined) {
@@ -366,6 +373,16 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     return alarm.isHeld
   }
 
+  /** Delays a call until it is known whether the entity remembers its id. */
+  private isSearching(job: Job, record: EntityRecord): boolean {
+    if (job.call.callId === undefined) return false
+    if (job.search?.covers(record) !== true) {
+      job.search = new CallSearch(this.host, job.call, record)
+      job.search.start(this.entity.row?.etag, () => this.resume())
+    }
+    return !job.search.isFinished
+  }
+
   /** Ends an attempt of the alarm that has started, but will not run. */
   private withdrawAlarm(): void {
     const { alarm, record } = this
@@ -384,6 +401,10 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     this.alarm = undefined
     if (request.kind === 'wake') return this.wake(job, record)
     if (request.kind === 'edit') return this.applyEdit(job, record, request.edit(record))
+    if (job.search?.outcome !== undefined) {
+      job.hasChanged = job.search.hasChanged
+      return this.repeat(job, record, job.search.outcome)
+    }
     const known = hasCaller(request) ? findOutcome(record, call) : undefined
     if (known !== undefined) {
       job.outcome = known
@@ -394,9 +415,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
         job.outcome = keepRestored(host, record, call)
         this.isDirty ||= record.dropped !== before
       }
-      // The receipt may stem from a commit that failed, and a custom store may confirm only writes.
-      this.isDirty ||= !this.entity.isConfirmed
-      return this.release(job, record)
+      return this.repeat(job, record, job.outcome)
     }
     const hooks = 'turn' in request ? request.turn : undefined
     if (hooks?.isCurrent(record) === false) {
@@ -420,6 +439,14 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     if (hasEnded) return this.finish(turn)
     host.scheduler.turns++
     host.handoffs.started(this.entity.slot, this)
+  }
+
+  /** Responds with the outcome of an earlier call or attempt. */
+  private repeat(job: Job, record: EntityRecord, outcome: Outcome): void {
+    job.outcome = outcome
+    // The outcome may stem from a commit that failed, and a custom store may confirm only writes.
+    this.isDirty ||= !this.entity.isConfirmed && !isRetry(outcome)
+    this.release(job, record)
   }
 
   private applyEdit(job: Job, record: EntityRecord, changes: Work | undefined): void {
@@ -492,6 +519,17 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
       record.tasks = claimed
       this.release({ outcome: DONE, resolve }, record)
     }
+    if (!isRetry(outcome) && isRemembered(turn, outcome)) {
+      const { definition } = this.host
+      const finished = { call, outcome, hasChanged: isChanged || turn.mayHaveChangedOthers }
+      const ttlMs = call.inheritedTtlMs ?? definition.callIdTtlMs
+      record.logs = withCall(record.logs, finished, this.host.wallMs(), ttlMs)
+      if (record.state === '') {
+        record.placeholder = turn.placeholder
+        record.version = definition.version
+      }
+      this.isDirty = true
+    }
     const stored = storedTurnOf(job)
     if (stored !== undefined) return this.update(record, stored.end(record, turn, outcome))
     job.hasChanged = call.step !== '' && (isChanged || turn.mayHaveChangedOthers)
@@ -505,7 +543,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
   }
 
   private change(
-    { state, removed, alarmAt, alarmTrace, messages }: Turn,
+    { state, removed, placeholder, alarmAt, alarmTrace, messages }: Turn,
     record: EntityRecord,
     isAlarm: boolean,
   ): boolean {
@@ -513,12 +551,15 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     const isAlarmChanged = isAlarm || alarmAt !== record.alarm?.at
     // Destroying an entity that has no stored state changes nothing.
     if (state === '' && record.state === '' && !isAlarmChanged && !messages) return false
-    if (state === '') record.logs &&= mapLogs(record.logs, dropped)
+    // A client that repeats a call from before the destruction must not change the new entity.
+    if (state === '')
+      record.logs &&= mapLogs(record.logs, (log, name) => (isReservedLog(name) ? log : dropped(log)))
     // The stored record of a destroyed entity may still contain kept tasks.
     if (state === '' || record.state === '') forgetKept(record)
     record.state = state
     record.removed = removed
     if (state === '') record.tasks &&= undefined
+    if (state === '' && callLogOf(record.logs) !== undefined) record.placeholder = placeholder
     record.version = this.host.definition.version
     if (isAlarmChanged) {
       record.alarm = alarmAt === undefined ? undefined : { at: alarmAt, trace: alarmTrace }
@@ -659,6 +700,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
       entity.soloTurns &&= Math.max(0, entity.soloTurns - this.committing.filter(isJob).length)
       this.host.reporter.committed(entity, row !== undefined)
       host.sockets.committed(entity.key, etag, entity.row?.etag)
+      if (logs !== undefined) host.blocks.committed(entity.key, etag, entity.row?.etag)
       host.outputs.confirmed(entity.key, tasks)
       if (this.exclusive === undefined) {
         host.work.confirmed(entity.key, { alarm, outbox, tasks, logs, dropped: kept, failedTasks })
@@ -724,6 +766,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     const { host, entity } = this
     entity.row = this.record = this.exclusive = this.alarm = undefined
     this.isDirty = false
+    host.blocks.drop(entity.key)
     if (host.work.holdsLane(entity.key)) host.wakes.delay(entity.key, 0)
     host.work.discarded(entity.key)
   }

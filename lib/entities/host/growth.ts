@@ -2,6 +2,8 @@ import { textBytes } from '../../base/memory-account.js'
 import { FLAG, MIN_CHARGED_LENGTH } from '../calls/call.js'
 import type { Failure } from '../calls/failure.js'
 import { growthOfReceipt } from '../records/receipts.js'
+import { lengthOfCall } from '../logs/call-log.js'
+import { isRemembered } from '../turns/turn-outcome.js'
 import type { Turn } from '../turns/turn.js'
 import { type Job, hasCaller } from './lane-host.js'
 
@@ -33,14 +35,17 @@ export interface Growth {
 }
 
 /** Returns whether a turn writes so little that it needs no room while no member is short of memory. */
-export function isSlight({ state, messages, hasParts }: Turn): boolean {
+export function isSlight({ state, messages, hasParts, call }: Turn): boolean {
+  if (call.callId !== undefined) return false
   return state.length < MIN_CHARGED_LENGTH && messages === undefined && !hasParts
 }
 
 /** Returns what a turn with this outcome would add to its record, including its receipt. */
 export function growthOf(job: Job, turn: Turn, outcome: string | Failure, hasRow: boolean): Growth {
   const { flags, key } = job.call
-  const effects = typeof outcome === 'string' ? bytesOfEffects(job, turn) : bytesOfFailure(job)
+  let effects = typeof outcome === 'string' ? bytesOfEffects(job, turn) : bytesOfFailure(job)
+  if (isRemembered(turn, outcome))
+    effects = (effects ?? 0) + lengthOfCall(outcome)
   const hasReceipt =
     hasCaller(job.request) &&
     (effects !== undefined || turn.steps !== undefined || (flags & FLAG.repeated) !== 0)

@@ -1,6 +1,8 @@
 import type { Histogram } from '../../membership/core/index.js'
 import type { SlotContext } from '../../index.js'
 import type { Call, Outcome } from '../calls/call.js'
+import type { BlockCache } from '../logs/block-cache.js'
+import type { CallSearch } from '../logs/call-search.js'
 import type { EntityRecord } from '../records/entity-record.js'
 import type { EntityRow, EntityTable } from '../stores/entity-store.js'
 import type { Room, RowAccess } from '../stores/row-access.js'
@@ -69,6 +71,8 @@ export interface Job extends Waiter {
   isBulky: boolean
   /** See `Attempt.settle`. */
   hasChanged: boolean
+  /** The latest search for the id of the call, if the call has one. */
+  search: CallSearch | undefined
   /** Whether the job must not start, because the earlier results for its caller fill the memory. */
   readonly lacksMemoryForResult: boolean
   /** Charges the outcome of the job's turn until the job is resolved. */
@@ -112,6 +116,7 @@ export interface LaneHost extends WorkHost {
   readonly wakes: WakeScheduler
   readonly outputs: TaskOutputs
   readonly handoffs: HandoffGuard
+  readonly blocks: BlockCache
   readonly callerFloors: CallerFloors
   readonly newerStates: NewerStates
   readonly statistics: EntityStatistics

@@ -52,7 +52,8 @@ export class RoomRequests {
     // Without its receipt, an error would not stop another attempt from taking a different course. Only
     // an outermost call can be certain that no other attempt follows the error.
     const isLastAttempt = turn.mayFail && call.chain.length === 0
-    const hasThrown = typeof outcome !== 'string'
+    // An error that is not remembered would not be the only outcome of a call's id.
+    const hasThrown = typeof outcome !== 'string' && call.callId === undefined
     const refusal = isLastAttempt && hasThrown ? outcome : refusalOfTurn(turn, shortage)
     if (isRetry(refusal)) return refusal
     const further = this.request(lane, growthOf(job, turn, refusal, hasRow))

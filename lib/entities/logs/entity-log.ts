@@ -2,6 +2,7 @@ import { badOption } from '../../base/error.js'
 import { checkOption, checkOptionNames, formatValue } from '../../base/option-validation.js'
 import { rejectOtherCopy } from '../../base/package-copies.js'
 import { Entity, turnOf } from '../definition/entity.js'
+import { CALLS, isReservedLog } from '../records/stored-calls.js'
 import { LogTurn } from './log-turn.js'
 
 const MAX_NAME_LENGTH = 64
@@ -75,6 +76,8 @@ export class EntityLog<T = unknown> {
       const expected = `a name of 1 to ${MAX_NAME_LENGTH} characters`
       throw badOption(`EntityLog: expected ${expected}, got ${formatValue(name)}`)
     }
+    if (isReservedLog(name))
+      throw badOption(`EntityLog: expected a name that does not start with "${CALLS}"`)
     this.#entity = entity
     this.#name = name
   }

@@ -15,6 +15,9 @@ import {
 /** How late the write of a page may arrive without leaving the page behind. */
 const RECHECK_DELAY_MS = 600_000
 
+/** Applies a step of background work to the working copy, which later turns may have changed. */
+export type LogsChange = (logs: StoredLogs | undefined) => StoredLogs | undefined
+
 /** Returns a log without entries. Its id is new, because a destroyed log may still have pages. */
 export function emptyLog(deletions: readonly Deletion[] = []): StoredLog {
   const id = randomId()

@@ -1,6 +1,7 @@
 import { GyreError, badOption, errorMessage } from '../../base/error.js'
 import type { TurnPart } from '../definition/turn-part.js'
 import type { EntityRecord } from '../records/entity-record.js'
+import { isReservedLog } from '../records/stored-calls.js'
 import { ENTRY_OVERHEAD, type StoredLogs, endOf } from '../records/stored-logs.js'
 import { MAX_VALUE_BYTES, type ValueCodec } from '../records/value-codec.js'
 import { edited, emptyLog, logNamed } from './log-changes.js'
@@ -11,6 +12,8 @@ const MAX_LOGS = 32
 const MAX_TAIL_LENGTH = 512 * 1_024
 /** The length with which a pending deletion counts towards that limit. It allows 256 deletions. */
 const DELETION_LENGTH = 2_048
+
+export const BACKLOG = "the entity's logs are waiting for the store to accept their pages"
 
 /** What the logs need from a `Turn`. */
 interface Turn {
@@ -113,7 +116,7 @@ export class LogTurn implements TurnPart {
     const { record, isDestroyed } = this.turn
     const isGrowing = this.appendedBytes > 0 && !isDestroyed
     if (!isGrowing || !isBacklogged(record.logs ?? {})) return this.storeFailure
-    return "the entity's logs are waiting for the store to accept their pages"
+    return BACKLOG
   }
 
   get hasChanges(): boolean {
@@ -163,7 +166,8 @@ export class LogTurn implements TurnPart {
 
   private checkNewLog(name: string): void {
     const names = [...Object.keys(this.turn.record.logs ?? {}), ...this.drafts.keys()]
-    if ([...new Set(names)].filter((one) => this.bounds(one)[1] > 0).length < MAX_LOGS) return
+    const isUsed = (one: string): boolean => !isReservedLog(one) && this.bounds(one)[1] > 0
+    if ([...new Set(names)].filter(isUsed).length < MAX_LOGS) return
     const problem = `${this.turn.name} cannot create the log "${name}"`
     throw badOption(`${problem}, because the entity has ${MAX_LOGS} logs; use several entities`)
   }

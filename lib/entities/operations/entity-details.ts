@@ -11,6 +11,7 @@ import { type DroppedMessages, messageId } from '../records/dropped-messages.js'
 import { type EntityRecord, type OutboxMessage, emptyRecord } from '../records/entity-record.js'
 import { keptTasksOf } from '../records/kept-tasks.js'
 import { parseRecord } from '../records/record-parser.js'
+import { isReservedLog } from '../records/stored-calls.js'
 import { endOf } from '../records/stored-logs.js'
 import { type StoredTask, runnerOf } from '../records/stored-tasks.js'
 import { MAX_DEPTH } from '../../base/exact-json.js'
@@ -56,7 +57,7 @@ function describeRecord(record: EntityRecord, wallMs: number): StoredDetails {
   const text = withoutMark(state)
   const value = text === state ? state && { state: JSON.parse(text) } : { encodedState: text }
   const logs = Object.entries(record.logs ?? {})
-    .filter(([, log]) => endOf(log) > 0)
+    .filter(([name, log]) => endOf(log) > 0 && !isReservedLog(name))
     .map(([name, log]) => {
       return { name, start: log.start, length: endOf(log) - log.start, pages: log.to - log.from }
     })

@@ -4,6 +4,7 @@ import type { ClusterRing } from '../../index.js'
 import { limitStoreTime } from '../backups/index.js'
 import type { PageStore } from '../logs/page-store.js'
 import { parseRecord } from '../records/record-parser.js'
+import { isReservedLog } from '../records/stored-calls.js'
 import { type StoredLog, endOf } from '../records/stored-logs.js'
 import type { EntityRow } from '../stores/entity-store.js'
 import { withoutMark } from './entity-details.js'
@@ -28,7 +29,8 @@ export async function readLogEnds(
   key: string,
   row: EntityRow,
 ): Promise<Record<string, LogEnd>> {
-  const ends = Object.entries({ ...parseRecord(row.data).logs }).map(async ([name, log]) => {
+  const logs = Object.entries({ ...parseRecord(row.data).logs })
+  const ends = logs.filter(([name]) => !isReservedLog(name)).map(async ([name, log]) => {
     return [name, await readEnd(ring, pages, key, log)] as const
   })
   return Object.fromEntries(await Promise.all(ends))

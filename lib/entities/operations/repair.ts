@@ -8,6 +8,7 @@ import { dropped, mapLogs } from '../logs/log-changes.js'
 import { MESSAGE_ID, messageId, withoutMessage } from '../records/dropped-messages.js'
 import type { EntityRecord, MessageDraft, OutboxMessage } from '../records/entity-record.js'
 import { forgetFailed, forgetKept } from '../records/kept-tasks.js'
+import { callLogOf } from '../records/stored-calls.js'
 import { mapTasks } from '../records/stored-tasks.js'
 import { CODEC_MARK } from '../records/value-codec.js'
 import { fitsOutbox } from '../turns/turn-outcome.js'
@@ -193,7 +194,7 @@ function change(
       return true
     }
     case 'delete': {
-      const existed = !isEmpty(record) || record.dropped !== undefined
+      const existed = !isEmpty(record) || (record.dropped ?? callLogOf(record.logs)) !== undefined
       record.dropped = record.removed = undefined
       forgetKept(record)
       record.logs &&= mapLogs(record.logs, dropped)

@@ -5,12 +5,12 @@ import { type StoredLog, type StoredLogs, isPage } from './stored-logs.js'
 export class PageSequence implements PageCheck {
   /** The logs that lack pages, with the number and the first position of the next page. */
   private readonly pending = new Map<unknown, { log: StoredLog; number: number; first: number }>()
-  private readonly checkEntries: (entries: readonly string[]) => void
+  private readonly checkEntries: (entries: readonly string[], name: string) => void
 
-  constructor(logs: StoredLogs, checkEntries: (entries: readonly string[]) => void) {
+  constructor(logs: StoredLogs, checkEntries: PageSequence['checkEntries']) {
     this.checkEntries = checkEntries
     for (const [name, log] of Object.entries(logs)) {
-      checkEntries(log.tail)
+      checkEntries(log.tail, name)
       if (log.from < log.to) this.pending.set(name, { log, number: log.from, first: 0 })
     }
   }
@@ -36,7 +36,7 @@ export class PageSequence implements PageCheck {
     if (!fitsBefore || (isLast && end !== log.tailStart)) {
       throw new Error('its positions do not fit the log, so entries are missing or out of order')
     }
-    this.checkEntries(page.entries)
+    this.checkEntries(page.entries, name as string)
     if (isLast) this.pending.delete(name)
     else this.pending.set(name, { log, number: number + 1, first: end })
   }

@@ -4,6 +4,7 @@ import { FORMAT, rowOf } from './entity-record.js'
 import { keptTasksOf } from './kept-tasks.js'
 import { PageSequence } from './page-check.js'
 import { parseRecord } from './record-parser.js'
+import { isReservedLog } from './stored-calls.js'
 import { type StoredLogs, endOf } from './stored-logs.js'
 import { MAX_DEPTH, encodeJson } from '../../base/exact-json.js'
 import { CODEC_MARK, MAX_VALUE_BYTES } from './value-codec.js'
@@ -77,7 +78,9 @@ function withoutDeletions(logs: StoredLogs): StoredLogs | undefined {
   return kept.length > 0 ? Object.fromEntries(kept) : undefined
 }
 
-function checkEntries(entries: readonly string[]): void {
+function checkEntries(entries: readonly string[], name: string): void {
+  // The entry of a call is longer than its result, which may itself have the maximum size.
+  if (isReservedLog(name)) return
   for (const entry of entries) normalizeValue('an entry of a log', entry)
 }
 

@@ -13,6 +13,7 @@ import {
   type StoredReceipts,
 } from './entity-record.js'
 import { scanHead } from './head-scanner.js'
+import { hasValidCalls, isReservedLog } from './stored-calls.js'
 import { type StoredLogs, endOf, isStoredLog } from './stored-logs.js'
 import { isTaskList } from './stored-tasks.js'
 import { CODEC_MARK, checkJson } from './value-codec.js'
@@ -89,13 +90,28 @@ function parseAny(data: string, knownState?: string): EntityRecord {
     outbox: outbox ?? NO_MESSAGES,
   }
   if (decoded.some(isReserved)) separateDropped(record)
-  if (members.logs !== undefined) record.logs = readNamed('logs', members.logs, isStoredLog)
+  if (members.logs !== undefined) record.logs = readLogs(members.logs)
   if (members.tasks !== undefined) record.tasks = readNamed('tasks', members.tasks, isTaskList)
   expectValid('state', state !== '' || record.tasks === undefined)
   if (state === '' && record.logs && Object.values(record.logs).some((log) => endOf(log) > 0)) {
     throw damaged('it has a log, but no "state"')
   }
+  if (members.isPlaceholder === true) {
+    expectValid('isPlaceholder', record.tasks === undefined && !hasOwnEntries(record.logs))
+    record.placeholder = state
+    record.state = ''
+  }
   return record
+}
+
+function hasOwnEntries(logs: StoredLogs = {}): boolean {
+  return Object.entries(logs).some(([name, log]) => !isReservedLog(name) && endOf(log) > 0)
+}
+
+function readLogs(member: unknown): StoredLogs | undefined {
+  const logs = readNamed('logs', member, isStoredLog)
+  expectValid('logs', logs === undefined || hasValidCalls(logs))
+  return logs
 }
 
 function isReserved({ caller }: CallerReceipts): boolean {
@@ -115,7 +131,7 @@ function separateDropped(record: EntityRecord): void {
 export function salvageLogs(data: string): StoredLogs | undefined {
   try {
     const { format, logs } = JSON.parse(data)
-    return format === EXTENDED_FORMAT ? readNamed('logs', logs, isStoredLog) : undefined
+    return format === EXTENDED_FORMAT ? readLogs(logs) : undefined
   } catch {
     return undefined
   }

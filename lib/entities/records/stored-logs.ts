@@ -1,7 +1,7 @@
 import { isCount, isString, isStrings } from '../calls/call.js'
 
 /** A page is full once its entries have this many characters. Every append rewrites half as many. */
-const PAGE_LENGTH = 8_192
+export const PAGE_LENGTH = 8_192
 /** The quotes and the comma that each entry adds to its record or page. */
 export const ENTRY_OVERHEAD = 3
 
@@ -33,6 +33,8 @@ export interface StoredLog extends PageRange {
   /** The encoded entries that follow the last page. */
   readonly tail: readonly string[]
   readonly deletions: readonly Deletion[]
+  /** Replaces `PAGE_LENGTH`. Release 0.8.0 keeps this member, but ignores it. */
+  readonly pageLength?: number | undefined
 }
 
 export type StoredLogs = Readonly<Record<string, StoredLog>>
@@ -49,12 +51,12 @@ export function endOf({ tailStart, tail }: StoredLog): number {
 }
 
 /** Returns the full pages at the start of the tail. Every owner derives the same pages. */
-export function fullPagesOf({ tail, tailStart }: StoredLog): Page[] {
+export function fullPagesOf({ tail, tailStart, pageLength = PAGE_LENGTH }: StoredLog): Page[] {
   const pages: Page[] = []
   let [from, length] = [0, 0]
   for (let index = 0; index < tail.length; index++) {
     length += tail[index].length + ENTRY_OVERHEAD
-    if (length < PAGE_LENGTH) continue
+    if (length < pageLength) continue
     pages.push({ first: tailStart + from, entries: tail.slice(from, index + 1) })
     ;[from, length] = [index + 1, 0]
   }
@@ -77,10 +79,10 @@ export function wakeTimeOfLogs(logs: StoredLogs = {}): number {
 }
 
 export function isStoredLog(log: unknown): log is StoredLog {
-  const { from, to, start, firstPageEnd, tailStart, tail, deletions } = Object(log)
+  const { from, to, start, firstPageEnd, tailStart, tail, deletions, pageLength = 0 } = Object(log)
   return (
     isPageRange(log) &&
-    [start, firstPageEnd, tailStart].every(isCount) &&
+    [start, firstPageEnd, tailStart, pageLength].every(isCount) &&
     isStrings(tail) &&
     start <= tailStart + tail.length &&
     (from < to ? firstPageEnd <= tailStart : start >= tailStart) &&

@@ -1,6 +1,6 @@
 import { GyreError } from '../../base/error.js'
 import { invariant } from '../../base/invariant.js'
-import { FLAG, type Outcome, type Retry } from '../calls/call.js'
+import { FLAG, type Outcome, type Retry, isRepetitionError } from '../calls/call.js'
 import { type Failure, failureOf, withNoEffect } from '../calls/failure.js'
 import { hadNoEffect } from '../calls/retry-decision.js'
 import { obstacleToDropping } from '../records/dropped-messages.js'
@@ -45,6 +45,18 @@ export function outcomeOf(turn: Turn, record: EntityRecord, isLeaving: () => boo
   }
   if (fitsOutbox([...record.outbox, ...messages], isDurable)) return outcome
   return { retry: "the entity's outbox is full of undelivered messages", mayHaveRun: true }
+}
+
+/**
+ * Returns whether the entity remembers this outcome of a turn under the id of its call. A failure that does
+ * not stem from the method leaves the id unused, so that a repetition can finish the work.
+ */
+export function isRemembered(turn: Turn, outcome: string | Failure): boolean {
+  const { call, steps } = turn
+  if (call.callId === undefined) return false
+  if (typeof outcome === 'string') return true
+  if (outcome !== turn.outcome || isRepetitionError(outcome.properties)) return false
+  return !turn.isHindered || (steps !== undefined && outcome.name !== 'GyreError')
 }
 
 /** Returns the outcome of a turn that is rolled back, because the memory store has no room for it. */

@@ -21,6 +21,7 @@ import {
   isUnfinishedCallError,
   repetitionError,
 } from '../calls/call.js'
+import { digestOf } from '../calls/call-id.js'
 import { type Failure, failureOf } from '../calls/failure.js'
 import { type Effect, mayFail } from '../calls/retry-decision.js'
 import { isBulky } from '../calls/floor-sampler.js'
@@ -38,6 +39,7 @@ import type { PageStore } from '../logs/page-store.js'
 import { type EntityRecord, type MessageDraft, NO_FIELDS } from '../records/entity-record.js'
 import { type ParsedStates, copyOf, encodesAs } from '../records/parsed-states.js'
 import { countSurplusReceipts } from '../records/receipts.js'
+import { callLogOf } from '../records/stored-calls.js'
 import type { SocketEvent } from '../sockets/connection.js'
 import { SocketOutput } from '../sockets/socket-output.js'
 import type { SocketRegistry } from '../sockets/socket-registry.js'
@@ -76,6 +78,13 @@ export function currentTurn(): Turn | undefined {
 export type Identity = Pick<Call, 'caller' | 'seq' | 'rootFloor' | 'flags' | 'finished'> & {
   /** See `Attempts.changed`. Only an alarm or a callback has this property. */
   readonly changed?: ReadonlySet<string>
+}
+
+/** What is known about a nested call before the turn has its identity. */
+interface NestedOrigin extends Pick<CallOrigin, 'step' | 'chain' | 'startedAt'> {
+  readonly target: string
+  callId: string | undefined
+  inheritedTtlMs?: number
 }
 
 /** Connects a turn to the background work that has requested it. */
@@ -180,6 +189,8 @@ export class Turn implements TurnContext, TurnScope {
   /** The encoded state that the method received. */
   private before = ''
   private initial: unknown
+  /** The encoded initial state, if the method has destroyed a stored state and calls must be remembered. */
+  private restored: string | undefined
   private nestedCalls = 0
   private control: AbortController | undefined
   /** The error that the method's further calls receive, once its effects are certain to be discarded. */
@@ -241,6 +252,11 @@ export class Turn implements TurnContext, TurnScope {
   /** A nested call without an outcome may have changed an entity too. */
   get mayHaveChangedOthers(): boolean {
     return this.changed !== undefined || (this.isHindered && this.steps !== undefined)
+  }
+
+  /** See `EntityRecord.placeholder`. It is valid if the turn leaves the entity without a state. */
+  get placeholder(): string {
+    return this.restored ?? this.before
   }
 
   /** See `FloorSampler`. */
@@ -386,6 +402,7 @@ export class Turn implements TurnContext, TurnScope {
     target: string,
     method: string,
     send: (origin: CallOrigin) => Promise<unknown>,
+    callId?: string,
   ): Promise<unknown> {
     const self = entityName(this.host.definition.name, this.key)
     const chain = [...this.call.chain, self]
@@ -408,7 +425,12 @@ export class Turn implements TurnContext, TurnScope {
     if (this.nestedCalls++ === 0 && !this.hasEnded) this.owner.nesting(true)
     let hasFailed = true
     try {
-      const origin = { step, chain, startedAt: this.call.startedAt, target }
+      const origin: NestedOrigin = { step, chain, startedAt: this.call.startedAt, target, callId }
+      if (callId === undefined && this.call.callId !== undefined) {
+        // A client's repetition has another `caller` and `seq`, and so would not find the receipts.
+        origin.callId = digestOf([this.call.callId, self, method, count])
+        origin.inheritedTtlMs = this.call.inheritedTtlMs ?? this.host.definition.callIdTtlMs
+      }
       const result = await outsideTurn(() => this.sendNested(send, origin))
       hasFailed = false
       return result
@@ -440,7 +462,7 @@ export class Turn implements TurnContext, TurnScope {
 
   private async sendNested(
     send: (origin: CallOrigin) => Promise<unknown>,
-    origin: Pick<CallOrigin, 'step' | 'chain' | 'startedAt'> & { readonly target: string },
+    origin: NestedOrigin,
     hasCrashed = false,
   ): Promise<unknown> {
     const identity = await this.owner.beforeNestedCall(hasCrashed)
@@ -453,6 +475,8 @@ export class Turn implements TurnContext, TurnScope {
         step: origin.step,
         chain: origin.chain,
         startedAt: origin.startedAt,
+        callId: origin.callId,
+        inheritedTtlMs: origin.inheritedTtlMs,
         caller: this.call.step === '' ? `${caller}>` : caller,
         seq,
         floor: rootFloor,
@@ -593,7 +617,7 @@ export class Turn implements TurnContext, TurnScope {
     const { method, flags } = this.call
     this.hasReturned = true
     if (this.hasEnded || this.repetition !== undefined) return
-    if (this.isDestroyed) this.alarmAt = undefined
+    if (this.isDestroyed) this.prepareDestruction()
     else this.state = this.isAsParsed() ? this.before : this.limited(() => this.encodeState())
     this.isChanged = this.state !== this.before
     if (!this.isDestroyed)
@@ -603,6 +627,13 @@ export class Turn implements TurnContext, TurnScope {
     if (flags & FLAG.message) this.outcome = DONE
     else this.outcome = this.host.definition.codec.encode(result, method, 'result')
     if (!this.isDestroyed) this.host.lateChanges.returned(this.call, this.entity, this.state)
+  }
+
+  private prepareDestruction(): void {
+    const { record, call } = this
+    this.alarmAt = undefined
+    if (record.state !== '' && (call.callId ?? callLogOf(record.logs)) !== undefined)
+      this.restored = this.host.definition.codec.encode(this.initial, call.method, 'state')
   }
 
   private isAsParsed(): boolean {

@@ -13,11 +13,12 @@ import {
   isRetry,
   unfinishedCallError,
 } from '../calls/call.js'
+import { callIdOf } from '../calls/call-id.js'
 import { CallSequence } from '../calls/call-sequence.js'
 import { Deadlines } from '../calls/deadlines.js'
 import { type Failure, errorOf, failureOf } from '../calls/failure.js'
 import type { CallOrigin } from '../client/entity-client.js'
-import { type Invoke, type Receiver, receivers, stubFactory } from '../client/stub-factory.js'
+import { type Invoke, type Receiver, receivers, stubFactory, withCallId } from '../client/stub-factory.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import type { EntityWatchOptions } from '../definition/entity.js'
 import { EntityHost } from '../host/entity-host.js'
@@ -115,7 +116,7 @@ export class IsolatedType implements Receiver {
     }
     this.handle = {
       name,
-      get: (key: string) => this.get(key),
+      get: (key: string, options?: unknown) => this.get(key, options),
       watch: (key: string, options?: EntityWatchOptions) => watchers.watch(key, options),
       keys: unsupported,
       inspect: unsupported,
@@ -127,10 +128,11 @@ export class IsolatedType implements Receiver {
     const watchers: Watchers = new Watchers(definition, ring, new SocketTurns(this.handle))
   }
 
-  /** @throws GyreError `BAD_KEY` */
-  get(key: string): object {
-    checkKey(this.definition.name, key)
-    return this.createStub(key, this.invoke)
+  /** @throws GyreError `BAD_KEY`, `BAD_OPTION` */
+  get(key: string, options?: unknown): object {
+    const { name } = this.definition
+    checkKey(name, key)
+    return this.createStub(key, withCallId(this.invoke, callIdOf(name, options)))
   }
 
   /** Runs the handler of a socket's event. */
@@ -165,11 +167,11 @@ export class IsolatedType implements Receiver {
     while (this.host.storeOperations > 0 || this.busyKeys.size > 0)
   }
 
-  private readonly invoke: Invoke = async (key, method, values) => {
+  private readonly invoke: Invoke = async (key, method, values, callId) => {
     const { name, codec } = this.definition
     const args = codec.encodeArguments(values, method)
     const send = (origin?: CallOrigin): Promise<unknown> => {
-      return this.attempt({ key, method, args, flags: 0, ...origin }, (call) => {
+      return this.attempt({ key, method, args, flags: 0, callId, ...origin }, (call) => {
         return new Promise((resolve) => {
           const settle: Attempt['settle'] = (outcome, ...rest) => {
             origin?.onOutcome?.(outcome, ...rest)
@@ -179,11 +181,11 @@ export class IsolatedType implements Receiver {
         })
       })
     }
-    return currentTurn()?.nest(entityName(name, key), method, send) ?? this.guard.during(send)
+    return currentTurn()?.nest(entityName(name, key), method, send, callId) ?? this.guard.during(send)
   }
 
   private async attempt(
-    fields: Pick<Call, 'key' | 'method' | 'args' | 'flags'>,
+    fields: Pick<Call, 'key' | 'method' | 'args' | 'flags' | 'callId'>,
     serve: (call: Call) => Promise<Outcome>,
   ): Promise<unknown> {
     const { name, codec, timeoutMs: leftMs } = this.definition

@@ -6,7 +6,11 @@ import {
   hasTrimmedPage,
   wakeTimeOfLogs,
 } from '../records/stored-logs.js'
+import { callLogOf, wakeTimeOfCalls } from '../records/stored-calls.js'
+import { extendIndex, withoutExpiredSegments } from '../logs/call-index.js'
+import { removeExpiredCalls } from '../logs/call-log.js'
 import {
+  type LogsChange,
   edited,
   mapLogs,
   sealed,
@@ -21,11 +25,11 @@ import { type Pending, Worker, type WorkerContext } from './worker.js'
 /** The most pages of one log that are deleted between two commits of the record. */
 const MAX_DELETED_PAGES = 256
 
-/** Applies a step to the working copy of a log, which later turns may have changed. */
+/** The part of a `LogsChange` that concerns one log. */
 type Change = (current: StoredLog) => StoredLog
 
 export function pendingPages(context: WorkerContext, key: string, item: StoredLogs): Pending[] {
-  if (wakeTimeOfLogs(item) > context.host.wallMs()) return []
+  if (Math.min(wakeTimeOfLogs(item), wakeTimeOfCalls(item)) > context.host.wallMs()) return []
   return [{ id: 'pages', item, create: () => new PageWorker(context, key, item) }]
 }
 
@@ -42,7 +46,7 @@ class PageWorker extends Worker<StoredLogs> {
   readonly kind = 'log'
   override readonly holdsLane = true
   /** The steps of the current round that have finished. */
-  private readonly progress: [name: string, Change][] = []
+  private readonly progress: LogsChange[] = []
   /** The pages that the current round has written. */
   private readonly written: SealedPage[] = []
 
@@ -56,7 +60,7 @@ class PageWorker extends Worker<StoredLogs> {
       return [this.seal(name, log), this.releaseTrimmed(name, log), this.deleteDue(name, log)]
     })
     try {
-      await allFinished(steps)
+      await allFinished([...steps, this.maintainCalls(this.item)])
       this.recovered()
     } catch (error) {
       const problem = `${this.title} cannot be written or deleted, and will be retried: ${errorMessage(error)}`
@@ -64,7 +68,7 @@ class PageWorker extends Worker<StoredLogs> {
       this.report(new GyreError('BAD_STORE', problem), 0, this.failures > 0 ? undefined : 'quiet')
     }
     try {
-      await this.edit(({ logs }) => ({ logs: this.progress.splice(0).reduce(applyStep, logs) }))
+      await this.edit(({ logs }) => ({ logs: this.progress.splice(0).reduce((all, step) => step(all), logs) }))
     } finally {
       // A commit that has failed may still have been stored.
       for (const page of this.written.splice(0)) void verifySealedPage(this.host, this.key, page)
@@ -85,10 +89,10 @@ class PageWorker extends Worker<StoredLogs> {
         if (host.losses !== undefined) this.written.push({ name, id, number, page, etag })
       })
     } catch (error) {
-      this.progress.push([name, (current) => withRechecks(current, host.wallMs())])
+      this.advance(name, (current) => withRechecks(current, host.wallMs()))
       throw error
     }
-    this.progress.push([name, (current) => (current.id === id ? sealed(current, pages) : current)])
+    this.advance(name, (current) => (current.id === id ? sealed(current, pages) : current))
   }
 
   /**
@@ -98,11 +102,11 @@ class PageWorker extends Worker<StoredLogs> {
   private async releaseTrimmed(name: string, log: StoredLog): Promise<void> {
     if (!hasTrimmedPage(log)) return
     if (log.start >= log.tailStart) {
-      return void this.progress.push([name, (current) => edited(current, [], current.start)])
+      return this.advance(name, (current) => edited(current, [], current.start))
     }
     const { number, end } = await this.host.pages.locate(this.key, log, log.start)
     const release: Change = (current) => withoutPagesBefore(current, number, end)
-    this.progress.push([name, (current) => (current.id === log.id ? release(current) : current)])
+    this.advance(name, (current) => (current.id === log.id ? release(current) : current))
   }
 
   private async deleteDue(name: string, log: StoredLog): Promise<void> {
@@ -114,14 +118,27 @@ class PageWorker extends Worker<StoredLogs> {
       // A recheck can include pages that are still part of the log.
       const end = id === log.id ? Math.min(to, log.from) : to
       await forEachPage(from, end, (number) => host.pages.delete(key, id, number))
-      this.progress.push([name, (current) => withoutDeletion(current, { ...range, to })])
+      this.advance(name, (current) => withoutDeletion(current, { ...range, to }))
       left -= to - from
     }
   }
 
-  private readonly isCurrent = (): Promise<boolean> => this.edit(() => undefined).then(() => true)
-}
+  /** The removal comes first, because it also ends the failures that a lost page causes in the index. */
+  private async maintainCalls(logs: StoredLogs): Promise<void> {
+    const { host, key, progress } = this
+    const calls = callLogOf(logs)
+    if (calls === undefined) return
+    const wallMs = host.wallMs()
+    const { callIdTtlMs } = host.definition
+    if (calls.trimAt <= wallMs)
+      progress.push(await removeExpiredCalls(host.pages, key, calls, wallMs, callIdTtlMs))
+    await extendIndex(host.pages, key, logs, (change) => void progress.push(change))
+    progress.push(withoutExpiredSegments)
+  }
 
-function applyStep(logs: StoredLogs | undefined, [name, change]: [string, Change]): typeof logs {
-  return mapLogs(logs, (log, other) => (other === name ? change(log) : log))
+  private advance(name: string, change: Change): void {
+    this.progress.push((logs) => mapLogs(logs, (log, other) => (other === name ? change(log) : log)))
+  }
+
+  private readonly isCurrent = (): Promise<boolean> => this.edit(() => undefined).then(() => true)
 }

@@ -3,6 +3,8 @@ import type { SimulateOptions } from '../../simulate/world/simulate-options.js'
 import type { SimulatedNode } from '../../simulate/world/simulated-node.js'
 import type { SimulatedWorld } from '../../simulate/world/simulated-world.js'
 import type { NamedSimulation } from '../../runs/catalogue.js'
+import { type CallIdPlan, CallIdRun } from './call-ids/call-id-run.js'
+import { METER_NODES } from './call-ids/meter-service.js'
 import { DEPARTURE_NODES, type Departure, DepartureRun } from './departure-run.js'
 import { EntitySweep } from './entity-sweep.js'
 import { INTERRUPTION_NODES, type Interruption, InterruptionRun } from './interruption-run.js'
@@ -145,6 +147,15 @@ export function departureCheck(plan?: Departure): NamedSimulation {
   )
 }
 
+/** Returns the check of call ids, with this plan or with a random plan. */
+export function callIdCheck(plan?: CallIdPlan): NamedSimulation {
+  return shipped(
+    'each id of a call has one outcome and one effect during kills, partitions, deploys and full restarts',
+    { nodes: METER_NODES, limitMs: HOUR_MS },
+    (world) => new CallIdRun(world, plan),
+  )
+}
+
 const OVERLOAD: NamedSimulation = {
   says: `an overloaded type keeps serving at capacity, says so, and recovers (seeds 1 to ${OVERLOAD_CASES})`,
   options: { nodes: OVERLOAD_NODES, checks: false },
@@ -180,6 +191,7 @@ export const ENTITY_SWEEPS: ReadonlyMap<string, NamedSimulation> = new Map([
   ['entities-watchers', watcherCheck()],
   ['entities-interruptions', interruptionCheck()],
   ['entities-departures', departureCheck()],
+  ['entities-call-ids', callIdCheck()],
   ['entities-overload', OVERLOAD],
   ['entities-memory', MEMORY],
   ['entities-isolation', isolationCheck(isolationPlan)],

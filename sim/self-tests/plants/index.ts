@@ -1,3 +1,4 @@
+import { CALL_ID_PLANTS } from './call-id-plants.js'
 import { DRIVER_PLANTS } from './driver-plants.js'
 import { ENTITY_PLANTS } from './entity-plants.js'
 import { INTERRUPTION_PLANTS } from './interruption-plants.js'
@@ -40,6 +41,7 @@ export const ALL_PLANTS: readonly Plant[] = [
   ...INTERRUPTION_PLANTS,
   ...ISOLATION_PLANTS,
   ...LOG_PLANTS,
+  ...CALL_ID_PLANTS,
   ...PROCEDURE_PLANTS,
   ...TASK_PLANTS,
   ...WATCHER_PLANTS,

@@ -115,23 +115,16 @@ const queues: Recipe = {
       'delivery.js': moduleOf('job-recipes', 'class Delivery'),
       'deliveries.js': moduleOf('job-recipes', "'deliveries'"),
       'queue.js': moduleOf('job-recipes', 'class Queue'),
-      'recent.js': moduleOf('job-recipes', 'class IdempotentQueue'),
-      'submission.js': moduleOf('job-recipes', 'class Submission'),
       'outbox.js': moduleOf('entity-queries', 'relayOutbox'),
     },
     `import { Queue } from './queue.js'
-    import { IdempotentQueue } from './recent.js'
-    import { Submission } from './submission.js'
     import { relayOutbox } from './outbox.js'
     const env = { receiver: 'http://hooks.test/', failures: types.failures }
     const queues = entities(cluster, 'queues', Queue, { env })
-    const recent = entities(cluster, 'recent', IdempotentQueue, { env })
-    const submissions = entities(cluster, 'submissions', Submission, { env: { queues } })
-    relayOutbox(cluster, pool, submissions)
+    relayOutbox(cluster, pool, queues)
     serve({
       delivery: (n) => types.deliveries.get('delivery/' + n).submit('{}'),
-      recent: (n) => recent.get('acme').add({ id: 'recent/' + n, body: '{}' }),
-      submission: (n) => submissions.get(n).submit('acme', { id: 'submission/' + n, body: '{}' }),
+      ordered: (n) => queues.get('ordered', { callId: n }).add({ id: 'ordered/' + n, body: '{}' }),
       position: () => queues.get('acme').add({ id: 'last', body: '{}' }),
     })`,
   ),
@@ -145,9 +138,9 @@ const queues: Recipe = {
     }).listen(80, 'hooks.test')
     return {
       async act(n) {
-        const kind = ['delivery', 'recent', 'submission', 'outbox'][n % 4]
-        if (kind === 'outbox' || kind === 'submission') queued++
+        const kind = ['delivery', 'ordered', 'outbox'][n % 3]
         if (kind === 'outbox') {
+          queued++
           const [{ id }] = await sql(
             "insert into job_outbox (tenant, body) values ('acme', '{}') returning id",
           )
@@ -157,7 +150,7 @@ const queues: Recipe = {
         const first = await call(n, `${kind}/${n}`)
         const position = await insist(world, n + 1, `${kind}/${n}`)
         accepted.push(`${kind}/${n}`)
-        if (kind === 'recent') ordered[position] = `${kind}/${n}`
+        if (kind === 'ordered') ordered[position] = `${kind}/${n}`
         return first !== undefined
       },
       async verify() {
@@ -170,7 +163,7 @@ const queues: Recipe = {
         while ((await isPending()) && world.now < 240_000) await world.sleep(1_000)
         assertOnce([...received], accepted, 'the receiver')
         assert.deepEqual(
-          [...received].filter((id) => id.startsWith('recent')),
+          [...received].filter((id) => id.startsWith('ordered')),
           ordered,
         )
         assert.equal(await call(0, 'position'), queued, 'a job was queued twice')

@@ -8,6 +8,7 @@ import {
   encodeCall,
   encodeOutcome,
 } from '../../../lib/entities/calls/call-codec.js'
+import { MAX_CALL_ID_TTL_MS, digestOf } from '../../../lib/entities/calls/call-id.js'
 import { errorOf } from '../../../lib/entities/calls/failure.js'
 import { FieldReader, FieldWriter } from '../../../lib/internal.js'
 import { damaged } from '../../support/damaged-bytes.js'
@@ -43,7 +44,9 @@ const CALLS = fc.record({
   trace: optional(TEXT),
   instance: optional(TEXT),
   after: optional(fc.tuple(TEXT, COUNT)),
-})
+  callId: optional(TEXT.map((text) => digestOf([text]))),
+  inheritedTtlMs: optional(fc.integer({ min: 1, max: MAX_CALL_ID_TTL_MS })),
+}).map((call) => (call.callId ? call : { ...call, inheritedTtlMs: undefined }))
 const OUTCOMES = fc.oneof(
   VALUE,
   fc.record({ name: TEXT, message: VALUE, code: optional(TEXT) }),
@@ -81,7 +84,8 @@ t.test('a call survives the wire, in the format that entity-calls.proto defines'
     const { args, after: [afterCaller, afterSeq] = [] } = call
     const quoted = { args: [], quotedArgs: args.map((text) => JSON.stringify(text)) }
     const isQuoted = !args.join().isWellFormed()
-    checkSchema('EntityCall', frame, { ...call, afterCaller, afterSeq, ...(isQuoted && quoted) })
+    const method = call.method + (call.callId ? ' (with a callId, which needs a newer gyre)' : '')
+    checkSchema('EntityCall', frame, { ...call, method, afterCaller, afterSeq, ...(isQuoted && quoted) })
   })
   fc.assert(property, RUNS)
 })
@@ -156,6 +160,8 @@ t.test('unknown fields are skipped, and invalid values are rejected', async (t) 
     writer.number(6, 2 ** 53).finish(),
     writer.number(10, MAX_TIME_MS + 1).finish(),
     writer.text(20, '1').finish(),
+    writer.text(22, digestOf([])).finish(),
+    writer.number(23, 1).finish(),
     Buffer.of(48, ...Array(200).fill(128), 0),
     Buffer.of(26, 2, 97),
     Buffer.of(0),

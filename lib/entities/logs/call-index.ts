@@ -1,0 +1,222 @@
+import { hash32String } from '../../base/hash.js'
+import {
+  CALLS,
+  type CallLog,
+  FAN_OUT,
+  type IndexLog,
+  PAGES_PER_BLOCK,
+  callLogOf,
+  firstUnindexedPage,
+  indexName,
+  indexOf,
+  levelToExtend,
+} from '../records/stored-calls.js'
+import { PAGE_LENGTH, type StoredLog, type StoredLogs, endOf } from '../records/stored-logs.js'
+import { CODEC_MARK } from '../records/value-codec.js'
+import { idOf } from './call-log.js'
+import { type LogsChange, edited, emptyLog, mapLogs } from './log-changes.js'
+import type { PageStore } from './page-store.js'
+
+// The index is a log-structured merge tree. It maps the start of an id to the page that contains the id.
+//
+//     calls     [ page ][ page ][ page ][ tail ]      16 pages become one segment of level 0
+//     level 0   [ ▪ ][ ▪ ]                            4 segments become one segment of level 1
+//     level 1   [ ▪ ▪ ▪ ▪ ][ ▪ ▪ ▪ ▪ ][ ▪ ▪ ▪ ▪ ]
+//
+// A segment of level N has 4^N blocks, among which its ids are distributed by their hash. A search
+// therefore reads one block of each segment. A block never changes, and fills a page of its own, whose
+// number is the block's position.
+
+/** With its hash of 32 bits, a prefix leads to a wrong page in one of 1,000 searches among four million ids. */
+const PREFIX_LENGTH = 6
+const SEPARATOR = ','
+/** The page numbers that fit into a number beside a hash. */
+const PAGE_NUMBERS = 2 ** 21
+/** Limits the blocks that one commit adds to a record, to about half of what its logs may have pending. */
+const MAX_STEPS = 8
+
+/** The items of a block in ascending order, each as its hash and the low bits of its page number. */
+export type Block = Float64Array
+
+/** A page of the calls that is not indexed yet, or a block of the index. Both are read as a block. */
+export interface BlockAddress {
+  readonly log: StoredLog
+  readonly number: number
+}
+
+/** Returns the blocks that could name an id with this hash. */
+export function blocksFor(logs: StoredLogs, calls: CallLog, hash: number): BlockAddress[] {
+  const blocks: BlockAddress[] = []
+  for (let number = firstUnindexedPage(calls); number < calls.to; number++)
+    blocks.push({ log: calls, number })
+  indexOf(logs).forEach((log, level) => {
+    const first = log.start + blockOf(hash, level)
+    log.ends?.forEach((end, segment) => {
+      if (end > calls.from) blocks.push({ log, number: first + segment * FAN_OUT ** level })
+    })
+  })
+  return blocks
+}
+
+/** Returns the numbers of the pages that a block names for an id with this hash. */
+export function pagesIn(block: Block, { from, to }: CallLog, hash: number): number[] {
+  const first = hash * PAGE_NUMBERS
+  let low = 0
+  let high = block.length
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if (block[middle] < first) low = middle + 1
+    else high = middle
+  }
+  const numbers: number[] = []
+  for (; low < block.length && block[low] < first + PAGE_NUMBERS; low++) {
+    for (let number = block[low] - first; number < to; number += PAGE_NUMBERS)
+      if (number >= from) numbers.push(number)
+  }
+  return numbers
+}
+
+export async function loadBlock(
+  pages: PageStore,
+  key: string,
+  calls: CallLog,
+  address: BlockAddress,
+): Promise<Block> {
+  const items = await loadItems(pages, key, calls, address)
+  return new Float64Array(items.map((item) => hashOf(item) * PAGE_NUMBERS + (pageOf(item) % PAGE_NUMBERS))).toSorted()
+}
+
+/** An item is the start of an id, followed by the number of its page in base 36. */
+async function loadItems(
+  pages: PageStore,
+  key: string,
+  calls: CallLog,
+  address: BlockAddress,
+): Promise<string[]> {
+  const { log, number } = address
+  if (log === calls) {
+    const page = number.toString(36)
+    const entries = await loadEntries(pages, key, address)
+    return entries.map((entry) => idOf(entry).slice(0, PREFIX_LENGTH) + page)
+  }
+  const text = log.tail[number - log.tailStart] ?? (await loadEntries(pages, key, address))[0]
+  return text.trimEnd().split(SEPARATOR).slice(1)
+}
+
+/** Rejects if the page is missing, because an id that the page may contain must not run again. */
+export async function loadEntries(
+  pages: PageStore,
+  key: string,
+  { log, number }: BlockAddress,
+): Promise<readonly string[]> {
+  const page = await pages.load(key, log.id, number)
+  if (page !== undefined) return page.entries
+  const advice = 'wait until its ids have expired, or restore the entity from a backup'
+  throw new Error(`a page of the remembered call ids is missing or damaged; ${advice}`)
+}
+
+/** Passes the next steps of building the index to `progress`. */
+export async function extendIndex(
+  pages: PageStore,
+  key: string,
+  confirmed: StoredLogs,
+  progress: (change: LogsChange) => void,
+): Promise<void> {
+  let logs = confirmed
+  for (let steps = 0, level; steps < MAX_STEPS && (level = levelToExtend(logs)) !== undefined; steps++) {
+    const calls = callLogOf(logs) as CallLog
+    const name = indexName(level)
+    const position = endOf(logs[name] ?? emptyLog())
+    const read: ReadItems = async (addresses) => {
+      const blocks = await Promise.all(addresses.map((one) => loadItems(pages, key, calls, one)))
+      return blocks.flat().filter((item) => pageOf(item) >= calls.from)
+    }
+    const step = await (level === 0 ? indexPages(calls, read) : merge(logs, calls, level, position, read))
+    const change: LogsChange = (current) => {
+      const isSame = callLogOf(current)?.id === calls.id
+      return current && isSame && endOf(current[name] ?? emptyLog()) === position ? step(current) : current
+    }
+    progress(change)
+    logs = change(logs) as StoredLogs
+  }
+}
+
+/** Trims the segments whose pages have all been removed. A level that is being merged must not move. */
+export function withoutExpiredSegments(logs: StoredLogs | undefined): StoredLogs | undefined {
+  const calls = callLogOf(logs)
+  if (logs === undefined || calls === undefined) return logs
+  const levels = indexOf(logs)
+  return mapLogs(logs, (log) => {
+    const level = levels.indexOf(log)
+    const ends = levels[level]?.ends ?? []
+    const expired = ends.filter((end) => end <= calls.from).length
+    return expired > 0 && ends.length < FAN_OUT ? withoutSegments(log, level, expired) : log
+  })
+}
+
+type ReadItems = (addresses: readonly BlockAddress[]) => Promise<string[]>
+type Step = (logs: StoredLogs) => StoredLogs
+
+async function indexPages(calls: CallLog, read: ReadItems): Promise<Step> {
+  const first = firstUnindexedPage(calls)
+  const sources = Array.from({ length: PAGES_PER_BLOCK }, (_, at) => ({ log: calls, number: first + at }))
+  const items = await read(sources)
+  const indexedTo = first + PAGES_PER_BLOCK
+  return (logs) => ({
+    ...withBlocks(logs, 0, [items], indexedTo),
+    [CALLS]: { ...logs[CALLS], indexedTo },
+  })
+}
+
+/** Turns one block of each of the oldest segments of the level below into the next blocks of `level`. */
+async function merge(
+  logs: StoredLogs,
+  calls: CallLog,
+  level: number,
+  position: number,
+  read: ReadItems,
+): Promise<Step> {
+  const below = indexName(level - 1)
+  const log: IndexLog = logs[below]
+  const { start, ends = [] } = log
+  const size = FAN_OUT ** (level - 1)
+  const done = (position / FAN_OUT) % size
+  const sources = fanOut((segment) => ({ log, number: start + segment * size + done }))
+  const items = await read(sources.filter((_, segment) => ends[segment] > calls.from))
+  const blocks = fanOut((): string[] => [])
+  for (const item of items) blocks[blockOf(hashOf(item), level) % FAN_OUT].push(item)
+  if (done < size - 1) return (current) => withBlocks(current, level, blocks)
+  return (current) => ({
+    ...withBlocks(current, level, blocks, ends[FAN_OUT - 1]),
+    [below]: withoutSegments(current[below], level - 1, FAN_OUT),
+  })
+}
+
+/** `end` is given if the blocks complete a segment. */
+function withBlocks(logs: StoredLogs, level: number, blocks: string[][], end?: number): StoredLogs {
+  const log: IndexLog = logs[indexName(level)] ?? emptyLog()
+  const entries = blocks.map((items) => [CODEC_MARK, ...items].join(SEPARATOR).padEnd(PAGE_LENGTH))
+  const ends = end === undefined ? log.ends : [...(log.ends ?? []), end]
+  return { ...logs, [indexName(level)]: { ...edited(log, entries, log.start), ends } as IndexLog }
+}
+
+function withoutSegments(log: IndexLog, level: number, count: number): IndexLog {
+  return { ...edited(log, [], log.start + count * FAN_OUT ** level), ends: log.ends?.slice(count) }
+}
+
+/** The leading bits of the hash select the block, so the ids of a block spread over adjacent blocks of the next level. */
+function blockOf(hash: number, level: number): number {
+  return Math.floor((hash / 2 ** 32) * FAN_OUT ** level)
+}
+
+export function hashOf(id: string): number {
+  return hash32String(id.slice(0, PREFIX_LENGTH), 0) >>> 0
+}
+
+function pageOf(item: string): number {
+  return Number.parseInt(item.slice(PREFIX_LENGTH), 36)
+}
+
+function fanOut<T>(create: (index: number) => T): T[] {
+  return Array.from({ length: FAN_OUT }, (_, index) => create(index))
+}
