@@ -42,7 +42,8 @@ async function measureStore(gyre, server, { rememberedIds, idCalls, idRounds }) 
       const ids = JSON.parse(JSON.stringify(Array.from({ length: calls }, () => randomUUID())))
       let next = 0
       const loop = async () => {
-        while (next++ < calls) await record(`${hasIds} ${keys} ${next % keys}`, hasIds ? ids[next - 1] : undefined)
+        while (next++ < calls)
+          await record(`${hasIds} ${keys} ${next % keys}`, hasIds ? ids[next - 1] : undefined)
       }
       const all = () => Promise.all(Array.from({ length: callers }, loop))
       return (await average({}, 1, all)).cpuMicros / calls
@@ -59,7 +60,9 @@ async function measureStore(gyre, server, { rememberedIds, idCalls, idRounds }) 
       // The first round is a warm-up.
       for (let round = 0; round <= idRounds; round++)
         rounds.push([await run(false, one, calls), await run(true, one, calls)])
-      const [plainMicros, idMicros] = [0, 1].map((at) => median(rounds.slice(1).map((pair) => pair[at])))
+      const [plainMicros, idMicros] = [0, 1].map((at) =>
+        median(rounds.slice(1).map((pair) => pair[at])),
+      )
       results.push({ ...one, ids: Math.round(rememberedIds / one.keys), plainMicros, idMicros })
     }
     return results

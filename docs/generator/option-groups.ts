@@ -161,7 +161,11 @@ export const OPTION_GROUPS: readonly OptionGroup[] = [
     ['gyre/entities', 'TaskChangeOptions'],
     'Pass these options to `EntityTasks.retry` and `EntityTasks.cancel`.',
   ),
-  group('Entity stubs', ['gyre/entities', 'EntityStubOptions'], 'Pass these options to `Entities.get`.'),
+  group(
+    'Entity stubs',
+    ['gyre/entities', 'EntityStubOptions'],
+    'Pass these options to `Entities.get`.',
+  ),
   group(
     'Entity watchers',
     ['gyre/entities', 'EntityWatchOptions'],

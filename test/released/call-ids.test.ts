@@ -1,6 +1,7 @@
 import { join } from 'node:path'
 import t from 'tap'
-import { kill, numbers, record, startMeters } from '../entities/logs/meter-processes.js'
+import { kill, record, startMeters } from '../entities/logs/meter-processes.js'
+import { numbers } from '../entities/logs/notebooks.js'
 import { noSqlite } from '../support/runtimes.js'
 import { built, nameOf, PREVIOUS_RELEASE } from './releases.js'
 
@@ -55,7 +56,11 @@ t.test(`ids survive a rollback to ${release}, and its backups`, { skip: noSqlite
   ] as const) {
     member = await start(NEW, name)
     if (name === 'from-old.db') await member.run('import', ofOld)
-    t.same([await record(member, 'acme', 0, 100), await record(member, 'gone', 0, 20)], results, name)
+    t.same(
+      [await record(member, 'acme', 0, 100), await record(member, 'gone', 0, 20)],
+      results,
+      name,
+    )
     const stored = ['acme', 'gone'].map((key) => member.run('call', key, '', 'total'))
     t.same(await Promise.all(stored), totals)
     t.same(await record(member, 'acme', 100, 110), numbers(totals[0] + 1, totals[0] + 11))

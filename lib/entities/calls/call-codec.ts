@@ -65,12 +65,14 @@ const writer = new FieldWriter()
 /** Consecutive calls usually have the same method and caller. */
 let lastMethod = ''
 let lastCaller = ''
+/** The latest method of a call with an id, and its name on the wire. */
+let lastWithId = { method: '', sent: CALL_ID_SUFFIX }
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] }
 
 export function encodeCall(id: number, call: Call): Uint8Array {
   const { args, after, callId } = call
-  const method = callId === undefined ? call.method : call.method + CALL_ID_SUFFIX
+  const method = callId === undefined ? call.method : namesOf(call.method).sent
   writer.number(CALL.id, id).text(CALL.key, call.key).text(CALL.method, method)
   if (args.every(isWellFormed)) for (const text of args) writer.text(CALL.args, text)
   else for (const text of args) writer.text(CALL.quotedArgs, JSON.stringify(text))
@@ -142,9 +144,17 @@ export function decodeCall(frame: Uint8Array): (Call & { readonly id: number }) 
   if (call.callId !== undefined) {
     const isValid = isDigest(call.callId) && (call.inheritedTtlMs ?? 0) <= MAX_CALL_ID_TTL_MS
     if (!isValid || !call.method.endsWith(CALL_ID_SUFFIX)) return undefined
-    call.method = call.method.slice(0, -CALL_ID_SUFFIX.length)
+    const isLast = call.method === lastWithId.sent
+    call.method = (
+      isLast ? lastWithId : namesOf(call.method.slice(0, -CALL_ID_SUFFIX.length))
+    ).method
   } else if (call.inheritedTtlMs !== undefined) return undefined
   return isKey(call.key) && isTime(call.startedAt) ? call : undefined
+}
+
+function namesOf(method: string): typeof lastWithId {
+  if (method !== lastWithId.method) lastWithId = { method, sent: [method, CALL_ID_SUFFIX].join('') }
+  return lastWithId
 }
 
 function readRareField(reader: FieldReader, field: number, call: Mutable<Call>): void {

@@ -276,8 +276,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     const now = host.now()
     const refusal =
       this.refusalOf(job, record, now) ?? (hasBacklog && job.call.callId ? BACKLOGGED : undefined)
-    const isHeld = refusal === undefined && (this.holdsAlarm(job, record) || this.isSearching(job, record))
-    if (isHeld || (refusal === undefined && !this.mayStart(job, now)))
+    if (refusal === undefined && (this.holdsAlarm(job, record) || !this.mayStart(job, record, now)))
       return false
     this.dequeue(job)
     if (refusal === undefined) {
@@ -294,7 +293,8 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
    * An edit of a moving entity overtakes other entities, because it may withdraw the claim of a task.
    * The next owner would treat a remaining claim as a crash.
    */
-  private mayStart(job: Job, now: number): boolean {
+  private mayStart(job: Job, record: EntityRecord, now: number): boolean {
+    if (this.isSearching(job, record)) return false
     if (this.host.scheduler.mayRunTurn(this, job, now)) return true
     return job.request.kind === 'edit' && job.own.moving.aborted
   }
@@ -553,7 +553,9 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     if (state === '' && record.state === '' && !isAlarmChanged && !messages) return false
     // A client that repeats a call from before the destruction must not change the new entity.
     if (state === '')
-      record.logs &&= mapLogs(record.logs, (log, name) => (isReservedLog(name) ? log : dropped(log)))
+      record.logs &&= mapLogs(record.logs, (log, name) =>
+        isReservedLog(name) ? log : dropped(log),
+      )
     // The stored record of a destroyed entity may still contain kept tasks.
     if (state === '' || record.state === '') forgetKept(record)
     record.state = state

@@ -1,5 +1,5 @@
 import { textBytes } from '../../base/memory-account.js'
-import { FLAG, MIN_CHARGED_LENGTH } from '../calls/call.js'
+import { FLAG, MIN_CHARGED_LENGTH, isString } from '../calls/call.js'
 import type { Failure } from '../calls/failure.js'
 import { growthOfReceipt } from '../records/receipts.js'
 import { lengthOfCall } from '../logs/call-log.js'
@@ -35,8 +35,9 @@ export interface Growth {
 }
 
 /** Returns whether a turn writes so little that it needs no room while no member is short of memory. */
-export function isSlight({ state, messages, hasParts, call }: Turn): boolean {
-  if (call.callId !== undefined) return false
+export function isSlight({ state, messages, hasParts, call, outcome }: Turn): boolean {
+  if (call.callId !== undefined && !(isString(outcome) && outcome.length < MIN_CHARGED_LENGTH))
+    return false
   return state.length < MIN_CHARGED_LENGTH && messages === undefined && !hasParts
 }
 
@@ -44,8 +45,7 @@ export function isSlight({ state, messages, hasParts, call }: Turn): boolean {
 export function growthOf(job: Job, turn: Turn, outcome: string | Failure, hasRow: boolean): Growth {
   const { flags, key } = job.call
   let effects = typeof outcome === 'string' ? bytesOfEffects(job, turn) : bytesOfFailure(job)
-  if (isRemembered(turn, outcome))
-    effects = (effects ?? 0) + lengthOfCall(outcome)
+  if (isRemembered(turn, outcome)) effects = (effects ?? 0) + lengthOfCall(outcome)
   const hasReceipt =
     hasCaller(job.request) &&
     (effects !== undefined || turn.steps !== undefined || (flags & FLAG.repeated) !== 0)

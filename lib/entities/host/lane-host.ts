@@ -1,7 +1,6 @@
 import type { Histogram } from '../../membership/core/index.js'
 import type { SlotContext } from '../../index.js'
 import type { Call, Outcome } from '../calls/call.js'
-import type { BlockCache } from '../logs/block-cache.js'
 import type { CallSearch } from '../logs/call-search.js'
 import type { EntityRecord } from '../records/entity-record.js'
 import type { EntityRow, EntityTable } from '../stores/entity-store.js'
@@ -116,7 +115,6 @@ export interface LaneHost extends WorkHost {
   readonly wakes: WakeScheduler
   readonly outputs: TaskOutputs
   readonly handoffs: HandoffGuard
-  readonly blocks: BlockCache
   readonly callerFloors: CallerFloors
   readonly newerStates: NewerStates
   readonly statistics: EntityStatistics

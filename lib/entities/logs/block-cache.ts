@@ -55,8 +55,7 @@ export class BlockCache implements Reclaimable {
     calls: CallLog,
   ): void {
     if (this.entities.get(key) !== blocks) return
-    for (const [{ log, number }, block] of loaded)
-      blocks.logs.set(log.id, (blocks.logs.get(log.id) ?? new Map()).set(number, block))
+    for (const [address, block] of loaded) put(blocks, address, block)
     const firsts = new Map(indexOf(logs).map(({ id, start }) => [id, start]))
     firsts.set(calls.id, firstUnindexedPage(calls))
     let bytes = OVERHEAD_BYTES
@@ -69,6 +68,15 @@ export class BlockCache implements Reclaimable {
       if (ofLog.size === 0) blocks.logs.delete(id)
     }
     this.charge(blocks, bytes)
+    this.memory.reclaim()
+  }
+
+  /** Adds a block that stems from the confirmed record, if the entity has cached blocks. */
+  add(key: string, address: BlockAddress, block: Block): void {
+    const blocks = this.entities.get(key)
+    if (blocks === undefined || blocks.logs.get(address.log.id)?.has(address.number)) return
+    put(blocks, address, block)
+    this.charge(blocks, blocks.bytes + OVERHEAD_BYTES + block.byteLength)
     this.memory.reclaim()
   }
 
@@ -117,4 +125,8 @@ export class BlockCache implements Reclaimable {
     if (this.bytes > 0) this.memory.caches.add(this)
     else this.memory.caches.delete(this)
   }
+}
+
+function put({ logs }: EntityBlocks, { log, number }: BlockAddress, block: Block): void {
+  logs.set(log.id, (logs.get(log.id) ?? new Map()).set(number, block))
 }

@@ -52,28 +52,31 @@ export function blocksFor(logs: StoredLogs, calls: CallLog, hash: number): Block
   indexOf(logs).forEach((log, level) => {
     const first = log.start + blockOf(hash, level)
     log.ends?.forEach((end, segment) => {
-      if (end > calls.from) blocks.push({ log, number: first + segment * FAN_OUT ** level })
+      if (end > calls.from) blocks.push({ log, number: first + segment * blocksAt(level) })
     })
   })
   return blocks
 }
 
-/** Returns the numbers of the pages that a block names for an id with this hash. */
-export function pagesIn(block: Block, { from, to }: CallLog, hash: number): number[] {
+/** Adds the pages that a block names for an id with this hash to `numbers`. */
+export function findPages(
+  block: Block,
+  { from, to }: CallLog,
+  hash: number,
+  numbers: number[],
+): void {
   const first = hash * PAGE_NUMBERS
-  let low = 0
-  let high = block.length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (block[middle] < first) low = middle + 1
-    else high = middle
-  }
-  const numbers: number[] = []
-  for (; low < block.length && block[low] < first + PAGE_NUMBERS; low++) {
-    for (let number = block[low] - first; number < to; number += PAGE_NUMBERS)
+  const last = block.length - 1
+  if (last < 0 || block[last] < first) return
+  // Hashes are spread evenly, so an interpolation lands within a few items.
+  let at =
+    first <= block[0] ? 0 : Math.floor((last * (first - block[0])) / (block[last] - block[0]))
+  while (at > 0 && block[at - 1] >= first) at--
+  while (block[at] < first) at++
+  for (; at <= last && block[at] < first + PAGE_NUMBERS; at++) {
+    for (let number = block[at] - first; number < to; number += PAGE_NUMBERS)
       if (number >= from) numbers.push(number)
   }
-  return numbers
 }
 
 export async function loadBlock(
@@ -82,11 +85,25 @@ export async function loadBlock(
   calls: CallLog,
   address: BlockAddress,
 ): Promise<Block> {
-  const items = await loadItems(pages, key, calls, address)
-  return new Float64Array(items.map((item) => hashOf(item) * PAGE_NUMBERS + (pageOf(item) % PAGE_NUMBERS))).toSorted()
+  return blockWith(await loadItems(pages, key, calls, address))
+}
+
+export function blockOfPage(entries: readonly string[], number: number): Block {
+  return blockWith(itemsOfPage(entries, number))
+}
+
+function blockWith(items: readonly string[]): Block {
+  return new Float64Array(
+    items.map((item) => hashOf(item) * PAGE_NUMBERS + (pageOf(item) % PAGE_NUMBERS)),
+  ).toSorted()
 }
 
 /** An item is the start of an id, followed by the number of its page in base 36. */
+function itemsOfPage(entries: readonly string[], number: number): string[] {
+  const page = number.toString(36)
+  return entries.map((entry) => idOf(entry).slice(0, PREFIX_LENGTH) + page)
+}
+
 async function loadItems(
   pages: PageStore,
   key: string,
@@ -94,11 +111,7 @@ async function loadItems(
   address: BlockAddress,
 ): Promise<string[]> {
   const { log, number } = address
-  if (log === calls) {
-    const page = number.toString(36)
-    const entries = await loadEntries(pages, key, address)
-    return entries.map((entry) => idOf(entry).slice(0, PREFIX_LENGTH) + page)
-  }
+  if (log === calls) return itemsOfPage(await loadEntries(pages, key, address), number)
   const text = log.tail[number - log.tailStart] ?? (await loadEntries(pages, key, address))[0]
   return text.trimEnd().split(SEPARATOR).slice(1)
 }
@@ -123,7 +136,11 @@ export async function extendIndex(
   progress: (change: LogsChange) => void,
 ): Promise<void> {
   let logs = confirmed
-  for (let steps = 0, level; steps < MAX_STEPS && (level = levelToExtend(logs)) !== undefined; steps++) {
+  for (
+    let steps = 0, level;
+    steps < MAX_STEPS && (level = levelToExtend(logs)) !== undefined;
+    steps++
+  ) {
     const calls = callLogOf(logs) as CallLog
     const name = indexName(level)
     const position = endOf(logs[name] ?? emptyLog())
@@ -131,10 +148,14 @@ export async function extendIndex(
       const blocks = await Promise.all(addresses.map((one) => loadItems(pages, key, calls, one)))
       return blocks.flat().filter((item) => pageOf(item) >= calls.from)
     }
-    const step = await (level === 0 ? indexPages(calls, read) : merge(logs, calls, level, position, read))
+    const step = await (level === 0
+      ? indexPages(calls, read)
+      : merge(logs, calls, level, position, read))
     const change: LogsChange = (current) => {
       const isSame = callLogOf(current)?.id === calls.id
-      return current && isSame && endOf(current[name] ?? emptyLog()) === position ? step(current) : current
+      return current && isSame && endOf(current[name] ?? emptyLog()) === position
+        ? step(current)
+        : current
     }
     progress(change)
     logs = change(logs) as StoredLogs
@@ -159,7 +180,10 @@ type Step = (logs: StoredLogs) => StoredLogs
 
 async function indexPages(calls: CallLog, read: ReadItems): Promise<Step> {
   const first = firstUnindexedPage(calls)
-  const sources = Array.from({ length: PAGES_PER_BLOCK }, (_, at) => ({ log: calls, number: first + at }))
+  const sources = Array.from({ length: PAGES_PER_BLOCK }, (_, at) => ({
+    log: calls,
+    number: first + at,
+  }))
   const items = await read(sources)
   const indexedTo = first + PAGES_PER_BLOCK
   return (logs) => ({
@@ -179,7 +203,7 @@ async function merge(
   const below = indexName(level - 1)
   const log: IndexLog = logs[below]
   const { start, ends = [] } = log
-  const size = FAN_OUT ** (level - 1)
+  const size = blocksAt(level - 1)
   const done = (position / FAN_OUT) % size
   const sources = fanOut((segment) => ({ log, number: start + segment * size + done }))
   const items = await read(sources.filter((_, segment) => ends[segment] > calls.from))
@@ -201,12 +225,17 @@ function withBlocks(logs: StoredLogs, level: number, blocks: string[][], end?: n
 }
 
 function withoutSegments(log: IndexLog, level: number, count: number): IndexLog {
-  return { ...edited(log, [], log.start + count * FAN_OUT ** level), ends: log.ends?.slice(count) }
+  return { ...edited(log, [], log.start + count * blocksAt(level)), ends: log.ends?.slice(count) }
 }
 
 /** The leading bits of the hash select the block, so the ids of a block spread over adjacent blocks of the next level. */
 function blockOf(hash: number, level: number): number {
-  return Math.floor((hash / 2 ** 32) * FAN_OUT ** level)
+  return Math.floor((hash / 2 ** 32) * blocksAt(level))
+}
+
+/** Returns the number of blocks in a segment. The operator `**` would be slower. */
+function blocksAt(level: number): number {
+  return level === 0 ? 1 : FAN_OUT * blocksAt(level - 1)
 }
 
 export function hashOf(id: string): number {

@@ -1,9 +1,16 @@
+import { hash32String } from '../../base/hash.js'
 import { merged } from '../../base/merged.js'
-import { CALL_ID_LENGTH, digestOf } from '../calls/call-id.js'
+import { CALL_ID_LENGTH } from '../calls/call-id.js'
 import { type Call, entityName } from '../calls/call.js'
 import { type Failure, withoutStacks } from '../calls/failure.js'
 import { OTHER_ARGUMENTS } from '../records/receipts.js'
-import { CALLS, CALL_PAGE_LENGTH, type CallLog, callLogOf, isReservedLog } from '../records/stored-calls.js'
+import {
+  CALLS,
+  CALL_PAGE_LENGTH,
+  type CallLog,
+  callLogOf,
+  isReservedLog,
+} from '../records/stored-calls.js'
 import { ENTRY_OVERHEAD, type StoredLogs } from '../records/stored-logs.js'
 import { CODEC_MARK } from '../records/value-codec.js'
 import {
@@ -18,11 +25,11 @@ import {
 import { CONCURRENT_PAGES, type PageStore } from './page-store.js'
 
 // An entry consists of `CODEC_MARK`, which makes it opaque to an import, the digest of the call's id, a
-// digest of its method and arguments, its expiry time in base 36, its kind, and its outcome.
+// hash of its method and arguments, its expiry time in base 36, its kind, and its outcome.
 
 const ID_AT = CODEC_MARK.length
 const REQUEST_AT = ID_AT + CALL_ID_LENGTH
-const EXPIRY_AT = REQUEST_AT + 8
+const EXPIRY_AT = REQUEST_AT + 7
 const KIND_AT = EXPIRY_AT + 9
 const OUTCOME_AT = KIND_AT + 1
 /** A `read` is a nested call that has inherited its id and changed no entity. It may run again with other arguments. */
@@ -33,7 +40,7 @@ const FAILURE_MARK = '!'
 const TRIM_DELAY_SHARE = 1 / 24
 
 /** What an entity remembers about a call that has an id. */
-export interface FinishedCall {
+interface FinishedCall {
   readonly call: Call
   readonly outcome: string | Failure
   readonly hasChanged: boolean
@@ -47,7 +54,7 @@ export function withCall(
   ttlMs: number,
 ): StoredLogs {
   const expiresAt = Math.ceil(wallMs) + ttlMs
-  const expiry = expiresAt.toString(36).padStart(KIND_AT - EXPIRY_AT, '0')
+  const expiry = inBase36(expiresAt, KIND_AT - EXPIRY_AT)
   const kind = call.inheritedTtlMs === undefined || hasChanged ? KIND.call : KIND.read
   const entry = [CODEC_MARK, call.callId, requestOf(call), expiry, kind, textOf(outcome)].join('')
   const log = callLogOf(logs) ?? {
@@ -57,7 +64,8 @@ export function withCall(
     indexedTo: 0,
     pageLength: CALL_PAGE_LENGTH,
   }
-  const tail = log.tail.concat(entry)
+  const tail = log.tail.slice()
+  tail.push(entry)
   const next: CallLog = merged(log, { tail, expiresAt: Math.max(expiresAt, log.expiresAt) })
   return merged(logs ?? {}, { [CALLS]: next })
 }
@@ -77,11 +85,14 @@ export function findEntry(
   call: Call,
   wallMs: number,
 ): string | undefined {
-  const first = call.callId?.charCodeAt(0)
-  return entries.find((entry) => {
-    if (entry.charCodeAt(ID_AT) !== first || idOf(entry) !== call.callId) return false
-    return expiryOf(entry) > wallMs && (!isRead(entry) || hasRequest(entry, call))
-  })
+  const callId = call.callId as string
+  const first = callId.charCodeAt(0)
+  for (let at = 0; at < entries.length; at++) {
+    const entry = entries[at]
+    if (entry.charCodeAt(ID_AT) !== first || !entry.startsWith(callId, ID_AT)) continue
+    if (expiryOf(entry) > wallMs && (!isRead(entry) || hasRequest(entry, call))) return entry
+  }
+  return undefined
 }
 
 export function isRead(entry: string): boolean {
@@ -116,8 +127,9 @@ export async function removeExpiredCalls(
       return mapLogs(logs, (one, name) => (isReservedLog(name) ? dropped(one) : one))
     }
   }
-  const hasLiveEntry = log.expiresAt > wallMs
-  for (let number = log.from, loaded = 0; hasLiveEntry && number < log.to; number++) {
+  // If all entries have expired, the logs are dropped without reading their pages.
+  const end = log.expiresAt > wallMs ? log.to : log.from
+  for (let number = log.from, loaded = 0; number < end; number++) {
     const page = await pages.load(key, log.id, number)
     if (page === undefined) continue
     const expiresAt = Math.max(...page.entries.map(expiryOf))
@@ -150,7 +162,15 @@ function hasRequest(entry: string, call: Call): boolean {
 }
 
 function requestOf({ method, args }: Call): string {
-  return digestOf([method, args]).slice(0, EXPIRY_AT - REQUEST_AT)
+  let hash = hash32String(method, 0)
+  for (const text of args) hash = hash32String(text, hash + 1)
+  return inBase36(hash >>> 0, EXPIRY_AT - REQUEST_AT)
+}
+
+/** `toString` is much faster for small integers, so the last five digits are converted separately. */
+function inBase36(value: number, length: number): string {
+  const [high, low] = [Math.floor(value / 36 ** 5) | 0, (value % 36 ** 5) | 0]
+  return high.toString(36).padStart(length - 5, '0') + low.toString(36).padStart(5, '0')
 }
 
 function textOf(outcome: string | Failure): string {

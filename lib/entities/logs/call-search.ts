@@ -7,10 +7,10 @@ import type { BlockCache } from './block-cache.js'
 import {
   type BlockAddress,
   blocksFor,
+  findPages,
   hashOf,
   loadBlock,
   loadEntries,
-  pagesIn,
 } from './call-index.js'
 import { findEntry, isRead, repeatedOutcome } from './call-log.js'
 import type { PageStore } from './page-store.js'
@@ -65,7 +65,7 @@ export class CallSearch {
     for (const address of blocksFor(logs, calls, hash)) {
       const block = cached.logs.get(address.log.id)?.get(address.number)
       if (block === undefined) uncached.push(address)
-      else for (const number of pagesIn(block, calls, hash)) candidates.push(number)
+      else findPages(block, calls, hash, candidates)
     }
     if (candidates.length + uncached.length === 0) return
     this.isFinished = false
@@ -76,15 +76,19 @@ export class CallSearch {
         uncached.map(async (one) => [one, await loadBlock(pages, key, calls, one)] as const),
       )
       if (loaded.length > 0) blocks.keep(key, cached, loaded, logs, calls)
-      for (const number of [...candidates, ...loaded.flatMap(([, block]) => pagesIn(block, calls, hash))]) {
+      for (const [, block] of loaded) findPages(block, calls, hash, candidates)
+      for (const number of candidates) {
         if (this.examine(await loadEntries(pages, key, { log: calls, number }))) return
       }
     }
     void search()
       .catch((error: unknown) => {
-        this.outcome = { retry: `the callId cannot be checked: ${errorMessage(error)}`, isLasting: true }
+        this.outcome = {
+          retry: `the callId cannot be checked: ${errorMessage(error)}`,
+          isLasting: true,
+        }
       })
-      .then(() => {
+      .finally(() => {
         this.isFinished = true
         finished()
       })

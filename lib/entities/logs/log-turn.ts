@@ -37,12 +37,16 @@ interface Draft {
 
 /** Returns whether a record contains so much unfinished work that its logs must not grow. */
 export function isBacklogged(logs: StoredLogs): boolean {
+  return backlogOf(logs) > MAX_TAIL_LENGTH
+}
+
+export function backlogOf(logs: StoredLogs): number {
   let length = 0
   for (const { tail, deletions } of Object.values(logs)) {
-    length += deletions.length * DELETION_LENGTH
-    for (const entry of tail) length += entry.length + ENTRY_OVERHEAD
+    length += deletions.length * DELETION_LENGTH + tail.length * ENTRY_OVERHEAD
+    for (let at = 0; at < tail.length; at++) length += tail[at].length
   }
-  return length > MAX_TAIL_LENGTH
+  return length
 }
 
 /** Returns the entries that fit into a budget, and at least one entry. */

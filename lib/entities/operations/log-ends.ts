@@ -30,9 +30,11 @@ export async function readLogEnds(
   row: EntityRow,
 ): Promise<Record<string, LogEnd>> {
   const logs = Object.entries({ ...parseRecord(row.data).logs })
-  const ends = logs.filter(([name]) => !isReservedLog(name)).map(async ([name, log]) => {
-    return [name, await readEnd(ring, pages, key, log)] as const
-  })
+  const ends = logs
+    .filter(([name]) => !isReservedLog(name))
+    .map(async ([name, log]) => {
+      return [name, await readEnd(ring, pages, key, log)] as const
+    })
   return Object.fromEntries(await Promise.all(ends))
 }
 

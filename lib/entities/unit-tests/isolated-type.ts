@@ -18,7 +18,13 @@ import { CallSequence } from '../calls/call-sequence.js'
 import { Deadlines } from '../calls/deadlines.js'
 import { type Failure, errorOf, failureOf } from '../calls/failure.js'
 import type { CallOrigin } from '../client/entity-client.js'
-import { type Invoke, type Receiver, receivers, stubFactory, withCallId } from '../client/stub-factory.js'
+import {
+  type Invoke,
+  type Receiver,
+  receivers,
+  stubFactory,
+  withCallId,
+} from '../client/stub-factory.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import type { EntityWatchOptions } from '../definition/entity.js'
 import { EntityHost } from '../host/entity-host.js'
@@ -181,7 +187,9 @@ export class IsolatedType implements Receiver {
         })
       })
     }
-    return currentTurn()?.nest(entityName(name, key), method, send, callId) ?? this.guard.during(send)
+    return (
+      currentTurn()?.nest(entityName(name, key), method, send, callId) ?? this.guard.during(send)
+    )
   }
 
   private async attempt(

@@ -6,8 +6,8 @@ import {
   hasTrimmedPage,
   wakeTimeOfLogs,
 } from '../records/stored-logs.js'
-import { callLogOf, wakeTimeOfCalls } from '../records/stored-calls.js'
-import { extendIndex, withoutExpiredSegments } from '../logs/call-index.js'
+import { CALLS, callLogOf, wakeTimeOfCalls } from '../records/stored-calls.js'
+import { blockOfPage, extendIndex, withoutExpiredSegments } from '../logs/call-index.js'
 import { removeExpiredCalls } from '../logs/call-log.js'
 import {
   type LogsChange,
@@ -18,12 +18,16 @@ import {
   withoutDeletion,
   withoutPagesBefore,
 } from '../logs/log-changes.js'
+import { backlogOf } from '../logs/log-turn.js'
 import { allFinished, forEachPage } from '../logs/page-store.js'
 import { type SealedPage, verifySealedPage } from './sealed-pages.js'
 import { type Pending, Worker, type WorkerContext } from './worker.js'
 
 /** The most pages of one log that are deleted between two commits of the record. */
 const MAX_DELETED_PAGES = 256
+
+/** The pages of calls are small, so a round waits this long for this much work, which then shares requests. */
+const [BATCH_MS, BATCH_LENGTH] = [100, 16_384]
 
 /** The part of a `LogsChange` that concerns one log. */
 type Change = (current: StoredLog) => StoredLog
@@ -54,7 +58,17 @@ class PageWorker extends Worker<StoredLogs> {
     return `the log pages of ${this.entity}`
   }
 
+  private get isBatching(): boolean {
+    return callLogOf(this.item) !== undefined && backlogOf(this.item) < BATCH_LENGTH
+  }
+
+  override update(item: StoredLogs): void {
+    super.update(item)
+    if (!this.isBatching) this.wake()
+  }
+
   protected async attempt(): Promise<void> {
+    if (this.isBatching) await this.nap(BATCH_MS)
     // The steps are independent, so a store that is too full for writes still gets its deletions.
     const steps = Object.entries(this.item).flatMap(([name, log]) => {
       return [this.seal(name, log), this.releaseTrimmed(name, log), this.deleteDue(name, log)]
@@ -68,7 +82,9 @@ class PageWorker extends Worker<StoredLogs> {
       this.report(new GyreError('BAD_STORE', problem), 0, this.failures > 0 ? undefined : 'quiet')
     }
     try {
-      await this.edit(({ logs }) => ({ logs: this.progress.splice(0).reduce((all, step) => step(all), logs) }))
+      await this.edit(({ logs }) => ({
+        logs: this.progress.splice(0).reduce((all, step) => step(all), logs),
+      }))
     } finally {
       // A commit that has failed may still have been stored.
       for (const page of this.written.splice(0)) void verifySealedPage(this.host, this.key, page)
@@ -81,6 +97,11 @@ class PageWorker extends Worker<StoredLogs> {
     const { id, to } = log
     const pages = fullPagesOf(log)
     if (pages.length === 0) return
+    // The next call would otherwise wait for the load of these pages.
+    if (name === CALLS)
+      pages.forEach(({ entries }, at) =>
+        host.blocks.add(key, { log, number: to + at }, blockOfPage(entries, to + at)),
+      )
     try {
       await forEachPage(to, to + pages.length, async (number) => {
         const page = pages[number - to]
@@ -137,7 +158,9 @@ class PageWorker extends Worker<StoredLogs> {
   }
 
   private advance(name: string, change: Change): void {
-    this.progress.push((logs) => mapLogs(logs, (log, other) => (other === name ? change(log) : log)))
+    this.progress.push((logs) =>
+      mapLogs(logs, (log, other) => (other === name ? change(log) : log)),
+    )
   }
 
   private readonly isCurrent = (): Promise<boolean> => this.edit(() => undefined).then(() => true)

@@ -5,6 +5,7 @@ import type { Call, Outcome } from '../calls/call.js'
 import type { HeldResults } from '../calls/held-results.js'
 import type { DurableSequence } from '../calls/call-sequence.js'
 import type { CallOrigin } from '../client/entity-client.js'
+import type { BlockCache } from '../logs/block-cache.js'
 import type { EntityRecord, OutboxMessage } from '../records/entity-record.js'
 import type { FailedTask } from '../records/kept-tasks.js'
 import type { EntityStatistics } from '../reports/entity-statistics.js'
@@ -72,6 +73,7 @@ export interface WorkHost extends TurnServices {
   readonly sequence: DurableSequence
   /** Undefined for the memory store, which reports its own losses. */
   readonly losses: LossDetector | undefined
+  readonly blocks: BlockCache
   readonly deliver: Deliver
   readonly locate?: Locate | undefined
   readonly counters: HostCounters

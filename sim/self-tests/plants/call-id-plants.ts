@@ -18,15 +18,15 @@ export const CALL_ID_PLANTS: readonly Plant[] = [
     },
   },
   {
-    name: 'forgets-merged-ids',
-    says: 'a search reads only the first level of the index',
+    name: 'forgets-indexed-ids',
+    says: 'a search does not read the index',
     finds,
     plant: () => {
       return replace(CallSearch, 'start', (start) => {
         return function (etag, finished) {
           const record = this['record']
           const { logs } = record
-          record.logs &&= { ...logs, 'gyre:calls:1': undefined as never }
+          record.logs &&= { ...logs, 'gyre:calls:0': undefined as never }
           start.call(this, etag, finished)
           record.logs = logs
         }

@@ -24,29 +24,31 @@ const TIME = fc.integer({ min: 1, max: MAX_TIME_MS })
 const TEXT = fc.oneof(fc.string(), fc.string({ unit: 'binary' }), fc.constant('x'.repeat(130)))
 const VALUE = fc.oneof(TEXT, TEXT, fc.constant('a lone \ud800'))
 const FLAG = optional(fc.constant(true))
-const CALLS = fc.record({
-  id: COUNT,
-  key: TEXT.filter(isKey),
-  method: TEXT,
-  args: fc.array(VALUE, { maxLength: 3 }),
-  caller: TEXT,
-  seq: COUNT,
-  step: TEXT,
-  floor: COUNT,
-  rootFloor: COUNT,
-  flags: fc.nat(31),
-  chain: fc.array(TEXT, { maxLength: 2 }),
-  leftMs: COUNT,
-  maxWaitMs: optional(TIME),
-  startedAt: TIME,
-  finished: optional(fc.array(COUNT)),
-  from: optional(TEXT),
-  trace: optional(TEXT),
-  instance: optional(TEXT),
-  after: optional(fc.tuple(TEXT, COUNT)),
-  callId: optional(TEXT.map((text) => digestOf([text]))),
-  inheritedTtlMs: optional(fc.integer({ min: 1, max: MAX_CALL_ID_TTL_MS })),
-}).map((call) => (call.callId ? call : { ...call, inheritedTtlMs: undefined }))
+const CALLS = fc
+  .record({
+    id: COUNT,
+    key: TEXT.filter(isKey),
+    method: TEXT,
+    args: fc.array(VALUE, { maxLength: 3 }),
+    caller: TEXT,
+    seq: COUNT,
+    step: TEXT,
+    floor: COUNT,
+    rootFloor: COUNT,
+    flags: fc.nat(31),
+    chain: fc.array(TEXT, { maxLength: 2 }),
+    leftMs: COUNT,
+    maxWaitMs: optional(TIME),
+    startedAt: TIME,
+    finished: optional(fc.array(COUNT)),
+    from: optional(TEXT),
+    trace: optional(TEXT),
+    instance: optional(TEXT),
+    after: optional(fc.tuple(TEXT, COUNT)),
+    callId: optional(TEXT.map((text) => digestOf([text]))),
+    inheritedTtlMs: optional(fc.integer({ min: 1, max: MAX_CALL_ID_TTL_MS })),
+  })
+  .map((call) => (call.callId ? call : Object.assign(call, { inheritedTtlMs: undefined })))
 const OUTCOMES = fc.oneof(
   VALUE,
   fc.record({ name: TEXT, message: VALUE, code: optional(TEXT) }),
@@ -85,7 +87,13 @@ t.test('a call survives the wire, in the format that entity-calls.proto defines'
     const quoted = { args: [], quotedArgs: args.map((text) => JSON.stringify(text)) }
     const isQuoted = !args.join().isWellFormed()
     const method = call.method + (call.callId ? ' (with a callId, which needs a newer gyre)' : '')
-    checkSchema('EntityCall', frame, { ...call, method, afterCaller, afterSeq, ...(isQuoted && quoted) })
+    checkSchema('EntityCall', frame, {
+      ...call,
+      method,
+      afterCaller,
+      afterSeq,
+      ...(isQuoted && quoted),
+    })
   })
   fc.assert(property, RUNS)
 })

@@ -5,7 +5,8 @@ import { withServers } from '../../../bench/entities/servers.js'
 import { noPostgres } from '../../support/postgres.js'
 import { noRedis } from '../../support/redis.js'
 import { noSqlite } from '../../support/runtimes.js'
-import { kill, numbers, record, startMeters } from './meter-processes.js'
+import { kill, record, startMeters } from './meter-processes.js'
+import { numbers } from './notebooks.js'
 
 const BUILD = process.cwd()
 const sorted = (values: number[]) => values.toSorted((a, b) => a - b)
@@ -24,7 +25,9 @@ for (const [system, skip] of [
     const folder = t.testdir()
     await withServers([system], async ([server]) => {
       let members = await startMeters(t, { server }, [BUILD, BUILD, BUILD])
-      const [first, same] = await Promise.all([0, 1].map((at) => record(members[at], 'acme', 0, 100)))
+      const [first, same] = await Promise.all(
+        [0, 1].map((at) => record(members[at], 'acme', 0, 100)),
+      )
       t.same([sorted(first), same], [numbers(1, 101), first], 'concurrent repetitions run once')
       const gone = await record(members[2], 'gone', 0, 20)
       t.equal(await members[2].run('call', 'gone', 'close', 'close'), 20)

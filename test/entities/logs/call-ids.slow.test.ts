@@ -1,18 +1,16 @@
 import t from 'tap'
-import {
-  Entity,
-  EntityLog,
-  memoryStore,
-  testEntity,
-} from '../../../lib/entities/index.js'
-import { Meter, numbers, withMeters } from './meters.js'
+import { Entity, EntityLog, memoryStore, testEntity } from '../../../lib/entities/index.js'
+import { Meter, withMeters } from './meters.js'
+import { numbers } from './notebooks.js'
 
 /** Makes the calls with the ids from `from` to `to - 1`, and returns their results as numbers. */
 async function pad({ call }, from: number, to: number, perPage = 1, key = 'acme') {
   const results: number[] = []
   for (let start = from; start < to; start += 20) {
     const batch = numbers(start, Math.min(to, start + 20))
-    results.push(...(await Promise.all(batch.map((id) => call(`${id}`, key).pad(perPage)))).map(Number))
+    results.push(
+      ...(await Promise.all(batch.map((id) => call(`${id}`, key).pad(perPage)))).map(Number),
+    )
   }
   return results
 }
@@ -103,7 +101,10 @@ t.test('every id is found while the index grows, and a new id needs few loads', 
     // The segments cover 1,024, 64 and 16 pages, and seven pages are not indexed.
     t.equal(await loadsOf(scene.call('cold').record(0)), 10)
     t.same(await pad(scene, 0, count), numbers(1, count + 1))
-    t.equal(await loadsOf(Promise.all(numbers(0, 30).map((id) => scene.call(`w${id}`).record(0)))), 0)
+    t.equal(
+      await loadsOf(Promise.all(numbers(0, 30).map((id) => scene.call(`w${id}`).record(0)))),
+      0,
+    )
     t.same(scene.faults, [])
   }),
 )
@@ -145,8 +146,12 @@ t.test('the nested calls of a repeated id return their original results', (t) =>
   withMeters(async (scene) => {
     const { call, world } = scene
     scene.hold = () => new Promise(() => {})
-    call('a').topUp('bob').catch(() => {})
-    call('b', 'ann').topUp('eve', true).catch(() => {})
+    call('a')
+      .topUp('bob')
+      .catch(() => {})
+    call('b', 'ann')
+      .topUp('eve', true)
+      .catch(() => {})
     await world.sleep(1_000)
     scene.hold = undefined
     await scene.restart()
@@ -183,6 +188,7 @@ t.test('a call never runs unchecked while its page is missing or unreadable', (t
     async (scene) => {
       const { pages, call } = scene
       await pad(scene, 0, 20)
+      await scene.world.sleep(1_000)
       await scene.restart()
       scene.beforePage = () => Promise.reject(new Error('down'))
       await t.rejects(call('0').pad(1), { code: 'DEADLINE', message: /cannot be checked.*down/ })
@@ -203,7 +209,10 @@ t.test('the record stops growing while its pages cannot be written', (t) =>
       t.ok(JSON.stringify(scene.record('acme')).length < 700_000)
       scene.beforePage = undefined
       await scene.world.sleep(60_000)
-      t.same((await pad(scene, 0, 400)).toSorted((a, b) => a - b), numbers(1, 401))
+      t.same(
+        (await pad(scene, 0, 400)).toSorted((a, b) => a - b),
+        numbers(1, 401),
+      )
     },
     { timeoutMs: 2_000 },
   ),

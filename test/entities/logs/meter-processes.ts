@@ -4,9 +4,7 @@ import '../../support/children.js'
 import { MemberProcess } from '../../support/member-process.js'
 import { NODE_WITH_SQLITE } from '../../support/runtimes.js'
 import { until } from '../../support/until.js'
-
-export const numbers = (from: number, to: number) =>
-  Array.from({ length: to - from }, (_, at) => from + at)
+import { numbers } from './notebooks.js'
 
 export async function kill(...members: MemberProcess[]): Promise<void> {
   for (const { child } of members) child.kill('SIGKILL')

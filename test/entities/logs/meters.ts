@@ -1,13 +1,20 @@
-import { type Entities, Entity, EntityLog, type EntityOptions } from '../../../lib/entities/index.js'
+import {
+  type Entities,
+  Entity,
+  EntityLog,
+  type EntityOptions,
+} from '../../../lib/entities/index.js'
 import { entities } from '../../../lib/entities/index.js'
 import { simulate } from '../../../sim/index.js'
 import { SharedStore } from '../../support/accounts.js'
 
-export const HOUR_MS = 3_600_000
-export const numbers = (from: number, to: number) =>
-  Array.from({ length: to - from }, (_, at) => from + at)
+const HOUR_MS = 3_600_000
 
-export class Meter extends Entity<{ meters: Entities<Meter>; runs: string[]; hold?: () => unknown }> {
+export class Meter extends Entity<{
+  meters: Entities<Meter>
+  runs: string[]
+  hold?: () => unknown
+}> {
   state = { total: 0 }
   notes = new EntityLog(this, 'notes')
 

@@ -24,7 +24,12 @@ export interface CallIdPlan {
 function randomPlan(): CallIdPlan {
   const store = oneOf<StoreKind>(['database', 'database', 'memory'])
   const events: Event[] = []
-  for (const event of ['kill', 'partition', 'deploy', store === 'memory' ? 'kill' : 'full restart'] as const)
+  for (const event of [
+    'kill',
+    'partition',
+    'deploy',
+    store === 'memory' ? 'kill' : 'full restart',
+  ] as const)
     events.splice(Math.floor((events.length + 1) * Math.random()), 0, event)
   return { store, events }
 }
@@ -50,7 +55,10 @@ export class CallIdRun {
     await Promise.all([this.disturb(), ...others(CLIENTS, []).map(() => this.runClient())])
     await Promise.all(ledger.requests.map((request) => this.insist(request)))
     for (const key of [...METERS, ...WALLETS])
-      ledger.audit(key, await world.node(0).run(() => this.service.processes[0].meters.get(key).total()))
+      ledger.audit(
+        key,
+        await world.node(0).run(() => this.service.processes[0].meters.get(key).total()),
+      )
   }
 
   private async disturb(): Promise<void> {
@@ -107,9 +115,13 @@ export class CallIdRun {
   private async insist(request: Request): Promise<void> {
     const { world } = this
     const endsAt = world.now + RECOVERY_MS
-    const wait = (ms: number): Promise<false> => new Promise((done) => world.after(1_000 * ms, () => done(false)))
+    const wait = (ms: number): Promise<false> =>
+      new Promise((done) => world.after(1_000 * ms, () => done(false)))
     while (!(await Promise.race([this.attempt(request), wait(oneOf([300, 3_000, 12_000]))]))) {
-      forbid(world.now > endsAt, `the id ${request.id} has no outcome (${JSON.stringify(this.plan)})`)
+      forbid(
+        world.now > endsAt,
+        `the id ${request.id} has no outcome (${JSON.stringify(this.plan)})`,
+      )
       await world.sleep(200)
     }
   }
@@ -138,8 +150,18 @@ export class CallIdRun {
 }
 
 function newRequest(id: string): Request {
-  const method = oneOf(['record', 'record', 'record', 'record', 'bill', 'decline', 'open', 'close'] as const)
-  if (method === 'open' || method === 'close') return { id, key: 'session', method, counter: undefined }
+  const method = oneOf([
+    'record',
+    'record',
+    'record',
+    'record',
+    'bill',
+    'decline',
+    'open',
+    'close',
+  ] as const)
+  if (method === 'open' || method === 'close')
+    return { id, key: 'session', method, counter: undefined }
   const key = oneOf(METERS)
   return { id, key, method, counter: method === 'record' ? key : oneOf(WALLETS) }
 }

@@ -18,7 +18,10 @@ export class CallLedger {
   received(request: Request, outcome: string): void {
     const first = this.outcomes.get(request) ?? outcome
     const { id, key, method } = request
-    forbid(first !== outcome, `the id ${id} of ${key}.${method}() had the outcome ${first}, and then ${outcome}`)
+    forbid(
+      first !== outcome,
+      `the id ${id} of ${key}.${method}() had the outcome ${first}, and then ${outcome}`,
+    )
     this.outcomes.set(request, outcome)
   }
 

@@ -8,15 +8,18 @@ const CHANGED = [RESTARTS, /had the outcome .*, and then/] as const
 
 testBugs(CALL_ID_PLANTS, {
   'forgets-paged-ids': CHANGED,
-  'forgets-merged-ids': CHANGED,
+  'forgets-indexed-ids': CHANGED,
   'forgets-thrown-errors': CHANGED,
   'destroys-ids': CHANGED,
   'nests-without-ids': [RESTARTS, /wallet-\d has counted/],
 })
 
 for (const store of ['database', 'memory'] as const) {
-  t.test(`each id has one outcome through a kill, a partition and a deploy (${store})`, async (t) => {
-    const check = callIdCheck({ store, events: ['kill', 'partition', 'deploy'] })
-    t.equal(await violationOf(check, 1), undefined)
-  })
+  t.test(
+    `each id has one outcome through a kill, a partition and a deploy (${store})`,
+    async (t) => {
+      const check = callIdCheck({ store, events: ['kill', 'partition', 'deploy'] })
+      t.equal(await violationOf(check, 1), undefined)
+    },
+  )
 }
