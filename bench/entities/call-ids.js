@@ -83,7 +83,11 @@ export async function measureCallIds(settings) {
   }
   const isSlow = ({ plainMicros, idMicros }) => idMicros > MAX_RATIO * plainMicros
   // A short trial measures mostly the resolution of the database's CPU time.
-  if (settings.idCalls >= 1_000 && Object.values(results).flat().some(isSlow))
-    throw new Error(`a call with an id is too slow: ${JSON.stringify(results)}`)
+  if (settings.idCalls >= 1_000 && Object.values(results).flat().some(isSlow)) {
+    console.error(
+      `a call with an id needs more than ${MAX_RATIO} times the CPU time of a plain write`,
+    )
+    process.exitCode = 1
+  }
   return results
 }
