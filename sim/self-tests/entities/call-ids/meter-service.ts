@@ -1,5 +1,4 @@
 import { type Entities, Entity, entities, memoryStore } from '../../../../lib/entities/index.js'
-import type { Cluster } from '../../../../lib/index.js'
 import type { SimulatedNode } from '../../../simulate/world/simulated-node.js'
 
 export const METER_NODES = 3
@@ -51,7 +50,10 @@ export class Meter extends Entity<Env> {
 /** Hosts the meters in each process. */
 export class MeterService {
   /** The newest process of each node that has joined. */
-  readonly processes: { readonly cluster: Cluster; readonly meters: Entities<Meter> }[] = []
+  readonly processes: {
+    readonly cluster: SimulatedNode['cluster']
+    readonly meters: Entities<Meter>
+  }[] = []
   private readonly store: StoreKind
   private readonly seeds: () => SimulatedNode['endpoint'][]
 
