@@ -49,7 +49,7 @@ t.test('send neither waits for a handler nor rejects for one', (t) =>
 
 const FAULTS = {
   'the receiver crashes': (world) => world.crash(1),
-  'the receiver is cut off': (world) => world.partition([[0, 2], [1]]),
+  'the receiver is cut off': (world) => world.partition([[0, 2, 3], [1]]),
   'the sender closes': (_world, cluster) => queueMicrotask(() => cluster.close()),
 }
 for (const [name, inject] of Object.entries(FAULTS)) {
@@ -92,7 +92,7 @@ t.test('messages have their own limit in bytes, and leave room for requests', (t
 
 const OUTAGES = {
   partition(world, ms) {
-    setTimeout(world.partition([[0, 1], [2]]), ms)
+    setTimeout(world.partition([[0, 1, 3], [2]]), ms)
   },
   suspension: (world, ms) => world.suspend(2, ms),
 }
