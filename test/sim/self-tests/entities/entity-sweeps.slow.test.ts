@@ -55,7 +55,7 @@ t.test('the operator of a sweep also acts if the faults overtake a replacement',
 })
 
 t.test('the faults of the aged sweep start after eleven minutes', async (t) => {
-  const { faults, durationMs } = modulePlan('aged', await simulationOf('entities-aged'), 1)
+  const { faults, durationMs } = modulePlan('entities-aged', await simulationOf('entities-aged'), 1)
   t.ok(faults.length > 0)
   for (const { atMs } of faults) t.ok(atMs > 660_000 && atMs < durationMs, `${atMs} ms`)
 })
