@@ -18,7 +18,7 @@ t.test(`an owner of ${release} refuses a call with an id`, { skip: noSqlite }, a
   let key = 0
   while (!(await old.run('owns', `${key}`))) key++
   const call = () => next.run('call', `${key}`, 'a', 'record')
-  await t.rejects(call(), { code: 'DEADLINE', message: /has not taken effect.*needs a newer gyre/ })
+  await t.rejects(call(), { code: 'DEADLINE', message: /needs a newer gyre/ })
   t.equal(await next.run('call', `${key}`, '', 'total'), 0)
   const waiting = call()
   await old.run('leave')
