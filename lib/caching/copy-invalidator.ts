@@ -82,7 +82,8 @@ export class CopyInvalidator {
     if (unknownUntil > now) for (const { id } of peers.members) leftMs.set(id, unknownUntil - now)
     for (const [id, { byBucket }] of this.readers) {
       const expiresAt = Math.max(byBucket[bucket], unknownUntil)
-      if (expiresAt > now) leftMs.set(id, expiresAt - now)
+      // A member that has joined after a reader's leave would otherwise wait for that reader.
+      if (expiresAt > now && !peers.hasLeft(id)) leftMs.set(id, expiresAt - now)
     }
     leftMs.delete(peers.self.id)
     return Buffer.from(JSON.stringify([...leftMs]))

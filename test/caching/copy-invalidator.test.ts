@@ -99,6 +99,25 @@ t.test('a deletion does not wait for a member that has left', (t) =>
   ),
 )
 
+t.test('a new member does not wait for a reader that has left before its arrival', (t) =>
+  simulate({ nodes: 3, seed: 1 }, async (world) => {
+    const open = async (at, role) => {
+      const cluster = await world.join(at, { roles: [role] })
+      const ring = cluster.ring('a', { role: 'host' })
+      return { cluster, cache: cacheOnRing(ring, { load: async () => 1, copyMs: 10_000 }) }
+    }
+    const [, reader] = [await open(0, 'host'), await open(1, 'client')]
+    await world.sleep(11_000)
+    await reader.cache.get('key')
+    await reader.cluster.leave()
+    const { cache } = await open(2, 'client')
+    await cache.get('key')
+    const startedAt = world.now
+    await cache.delete('key')
+    t.ok(world.now - startedAt < 50)
+  }),
+)
+
 t.test('a deletion reaches a reader whose arrival the deleting member has not seen yet', (t) =>
   simulate({ nodes: 3, seed: 1 }, async (world) => {
     let version = 1
