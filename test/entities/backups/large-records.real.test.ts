@@ -7,7 +7,7 @@ import { SharedStore } from '../../support/accounts.js'
 import { cluster } from '../../support/real-cluster.js'
 import { until } from '../../support/until.js'
 import { keyOn, never } from '../members.js'
-import { startAdminServer } from '../operations/admin-server.js'
+import { startAdminServer } from '../../support/admin-server.js'
 
 /** Each quote takes eight bytes in a backup. */
 const TEXT = '""""""""😀'.repeat(45_000)

@@ -17,8 +17,8 @@ import { cluster } from '../../support/real-cluster.js'
 import { noRedis, startRedis } from '../../support/redis.js'
 import { until } from '../../support/until.js'
 import { Notebook, numbers } from '../logs/notebooks.js'
-import { startAdminServer } from '../operations/admin-server.js'
-import { Job, Site, keysOf } from '../operations/failing-jobs.js'
+import { startAdminServer } from '../../support/admin-server.js'
+import { Job, Site, keysOf } from '../../support/failing-jobs.js'
 
 // Each Redis process orders a hash differently, so these tests change the process between two pages.
 

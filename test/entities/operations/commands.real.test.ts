@@ -7,7 +7,7 @@ import { FakeTerminal } from '../../cli/terminal.js'
 import { SharedStore, type Types, register } from '../../support/accounts.js'
 import { cluster } from '../../support/real-cluster.js'
 import { until } from '../../support/until.js'
-import { startAdminServer } from './admin-server.js'
+import { startAdminServer } from '../../support/admin-server.js'
 
 const INCOMPLETE =
   'warning: this list may be incomplete, because each owner remembers at most 1,024 recent failures of each kind; to list all kept failed tasks, run: gyre tasks list carts --status failed'

@@ -3,7 +3,7 @@ import { MAX_BATCH_LENGTH } from '../../../lib/entities/backups/backup-service.j
 import { runOperation } from '../../../lib/entities/backups/index.js'
 import { PageLoader } from '../../../lib/entities/operations/page-loader.js'
 import { withMembers } from '../members.js'
-import { Job, Site, keysOf } from './failing-jobs.js'
+import { Job, Site, keysOf } from '../../support/failing-jobs.js'
 
 /** The database's link carries 100 Mbit/s. */
 const BYTES_PER_MS = 12_500

@@ -5,7 +5,7 @@ import { observe } from '../../../lib/observe/index.js'
 import { SharedStore, register } from '../../support/accounts.js'
 import { cluster } from '../../support/real-cluster.js'
 import { until } from '../../support/until.js'
-import { TOKEN, startAdminServer } from './admin-server.js'
+import { TOKEN, startAdminServer } from '../../support/admin-server.js'
 
 /** Sends a GET request, or a POST request if there is a body. */
 async function request(url: string, body?: unknown, token = TOKEN): Promise<[number, any]> {

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { type Members, errorOf, never, withMembers } from '../members.js'
-import { Job, Site } from './failing-jobs.js'
+import { Job, Site } from '../../support/failing-jobs.js'
 
 /** Starts two hosts and a web process. `editors` receives each host that reads the rules from now on. */
 async function start(members: Members) {

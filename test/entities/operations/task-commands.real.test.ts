@@ -6,8 +6,8 @@ import { FakeTerminal } from '../../cli/terminal.js'
 import { SharedStore } from '../../support/accounts.js'
 import { cluster } from '../../support/real-cluster.js'
 import { until } from '../../support/until.js'
-import { TOKEN, startAdminServer } from './admin-server.js'
-import { Job, Site } from './failing-jobs.js'
+import { TOKEN, startAdminServer } from '../../support/admin-server.js'
+import { Job, Site } from '../../support/failing-jobs.js'
 
 t.test('tasks are listed, retried and cancelled through a member without entities', async (t) => {
   const [[agent, ...hosts], site, store] = [await cluster(t, 3), new Site(), new SharedStore()]

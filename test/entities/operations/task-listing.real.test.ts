@@ -5,7 +5,7 @@ import { entities } from '../../../lib/entities/index.js'
 import { noPostgres, startPostgres } from '../../support/postgres.js'
 import { cluster } from '../../support/real-cluster.js'
 import { until } from '../../support/until.js'
-import { Job, KEEP_MS, Site, keysOf } from './failing-jobs.js'
+import { Job, KEEP_MS, Site, keysOf } from '../../support/failing-jobs.js'
 
 t.test(
   'PostgreSQL is searched once, and only matches are loaded',

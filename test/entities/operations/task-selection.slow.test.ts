@@ -4,7 +4,7 @@ import { memoryStore } from '../../../lib/entities/index.js'
 import { CLEANUP_INTERVAL_MS } from '../../../lib/entities/records/entity-record.js'
 import { rounds } from '../../support/rounds.js'
 import { type Members, type World, withMembers } from '../members.js'
-import { Job, KEEP_MS, Site, keysOf } from './failing-jobs.js'
+import { Job, KEEP_MS, Site, keysOf } from '../../support/failing-jobs.js'
 
 const FAILED = { status: 'failed' } as const
 const named = (prefix: string, count: number): string[] =>

@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { Entity, EntityTask, type ListedTask } from '../../../lib/entities/index.js'
+import { Entity, EntityTask, type ListedTask } from '../../lib/entities/index.js'
 
 export const KEEP_MS = 1_500_000
 

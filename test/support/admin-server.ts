@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Test } from 'tap'
-import type { Cluster } from '../../../lib/index.js'
-import { observe } from '../../../lib/observe/index.js'
+import type { Cluster } from '../../lib/index.js'
+import { observe } from '../../lib/observe/index.js'
 
 export const TOKEN = 'a token of sixteen characters'
 
