@@ -162,6 +162,11 @@ export const OPTION_GROUPS: readonly OptionGroup[] = [
     'Pass these options to `EntityTasks.retry` and `EntityTasks.cancel`.',
   ),
   group(
+    'Task rules',
+    ['gyre/entities', 'TaskRuleOptions'],
+    'Pass these options to `EntityTasks.pause` and `EntityTasks.limit`.',
+  ),
+  group(
     'Entity stubs',
     ['gyre/entities', 'EntityStubOptions'],
     'Pass these options to `Entities.get`.',
@@ -185,6 +190,11 @@ export const OPTION_GROUPS: readonly OptionGroup[] = [
     'Entity backups',
     ['gyre/entities', 'BackupOptions'],
     'Pass these options to `exportEntities` or `importEntities` from `gyre/entities`.',
+  ),
+  group(
+    'Schedules',
+    ['gyre/cron', 'ScheduleOptions'],
+    'Pass these options to `schedule` from `gyre/cron`.',
   ),
   group(
     'HTTP listener',

@@ -140,9 +140,9 @@ export class StatusEndpoints {
    * @throws GyreError, or a URIError for a malformed path
    */
   async owner({ pathname, searchParams }: URL): Promise<AdminResponse | undefined> {
-    const [, ring] = /^\/rings\/([^/]*)\/owner\/?$/.exec(pathname) ?? []
+    const [, ring, what] = /^\/rings\/([^/]*)\/([^/]*)\/?$/.exec(pathname) ?? []
     const key = searchParams.get('key')
-    if (ring === undefined || key === null) return undefined
+    if (what !== 'owner' || key === null) return undefined
     const name = decodeURIComponent(ring)
     const owners = await this.cluster.findOwners(name, key)
     if (owners === undefined) return [404, `no live member has opened ring "${name}"`]

@@ -20,7 +20,10 @@ function messagesAfterPause(stateAtReview: string): string[] {
   let healthState = 'healthy'
   const offers = new PlaceOffers({
     pool,
-    host: { now: () => 0, definition: { Class: Job, version: 0, timeoutMs: 1_000 } },
+    host: {
+      now: () => 0,
+      definition: { Class: Job, version: 0, timeoutMs: 1_000, canRunTask: () => true },
+    },
     peers: { self: { id: 'runner', instance: 'a' } },
     hosts: { takesTasks: true },
     health: { healthStateOf: () => healthState, reserved: () => {}, hasStalled: () => false },

@@ -36,5 +36,5 @@ t.test('the uptime of the test is virtual', (t) =>
 t.test('shared code that holds the real process object exits the simulated process', async (t) => {
   t.intercept(globalThis, 'realProcess', { value: process })
   const files = { 'main.cjs': 'setTimeout(() => realProcess.exit(5), 500)' }
-  t.equal(await running(t, files, (world) => world.stop(0)), 5)
+  t.equal(await running(t, files, (world) => world.stop(0), { allow: ['failed-processes'] }), 5)
 })
