@@ -4,6 +4,8 @@ import { isTiming } from './timing.js'
 
 /** How late a run must be before its schedule is a problem. It exceeds the duration of a failover. */
 const BEHIND_MS = 60_000
+/** How far in the future the last run must be to be a problem. It is the tolerated skew of the clocks. */
+const AHEAD_MS = 60_000
 const MAX_NAMED_SCHEDULES = 3
 
 export interface ListedSchedule {
@@ -41,7 +43,8 @@ export function typeReport(
     schedules.filter(({ isOwn }) => isOwn),
     now,
   )
-  return { adapter: 'entities', name: type, labelled, problems: problemsOf(type, schedules, now) }
+  const problems = [...behindProblems(type, schedules, now), ...aheadProblems(schedules, now)]
+  return { adapter: 'entities', name: type, labelled, problems }
 }
 
 function labelledOf(schedules: readonly ListedSchedule[], now: number): AdapterStatus['labelled'] {
@@ -65,7 +68,7 @@ function gaugesOf(
   }
 }
 
-function problemsOf(
+function behindProblems(
   type: string,
   schedules: readonly ListedSchedule[],
   now: number,
@@ -73,18 +76,35 @@ function problemsOf(
   const lateMsOf = ({ summary }: ListedSchedule): number => now - (summary?.nextAt ?? now)
   const behind = schedules.filter((one) => lateMsOf(one) > BEHIND_MS)
   if (behind.length === 0) return []
-  const names = behind.slice(0, MAX_NAMED_SCHEDULES).map(({ name }) => `"${name}"`)
-  const others = behind.length > names.length ? ` and ${behind.length - names.length} more` : ''
-  const subject =
-    behind.length > 1 ? `schedules ${names.join(', ')}${others} are` : `schedule ${names[0]} is`
   const problem = {
     code: 'SCHEDULES_BEHIND',
     alert: 'GyreSchedulesBehind',
-    message: `the ${subject} more than a minute behind`,
+    message: `the ${subjectOf(behind)} more than a minute behind`,
     effect: 'the runs that are due wait',
     help: `check whether the runs are paused, slow or failing with gyre tasks list ${type}`,
     urgent: true,
     sinceMs: Math.max(...behind.map(lateMsOf)) - BEHIND_MS,
   }
   return [problem]
+}
+
+/** A time never runs twice, so a clock that has jumped forwards and back silences a schedule for as long. */
+function aheadProblems(schedules: readonly ListedSchedule[], now: number): AdapterProblem[] {
+  const ahead = schedules.filter(({ summary }) => (summary?.last?.dueAt ?? now) > now + AHEAD_MS)
+  if (ahead.length === 0) return []
+  const problem = {
+    code: 'SCHEDULES_AHEAD',
+    message: `the ${subjectOf(ahead)} ahead of the clock, because a future time has already run`,
+    effect: 'no run starts until the clock has passed that time',
+    help: "correct the members' clocks; to run those times again, give the schedule a new name",
+    urgent: true,
+  }
+  return [problem]
+}
+
+function subjectOf(schedules: readonly ListedSchedule[]): string {
+  const names = schedules.slice(0, MAX_NAMED_SCHEDULES).map(({ name }) => `"${name}"`)
+  if (names.length === 1) return `schedule ${names[0]} is`
+  const others = schedules.length - names.length
+  return `schedules ${names.join(', ')}${others > 0 ? ` and ${others} more` : ''} are`
 }

@@ -308,6 +308,27 @@ t.test('a host that starts with a fast clock runs no time early', async (t) => {
   })
 })
 
+t.test('a schedule that a jump of the clock has run early is a problem', async (t) => {
+  const job = every(10, { missed: 'latest' })
+  await withFleet(
+    {},
+    () => ({ job }),
+    async (fleet, world) => {
+      await world.sleep(20_000)
+      const owner = fleet.owner('job')
+      for (const seconds of [DAY_S, -DAY_S]) {
+        world.stepClock(owner, seconds)
+        await world.sleep(30_000)
+      }
+      for (const index of fleet.nodes) t.same(fleet.problems(index), ['SCHEDULES_AHEAD'])
+      await fleet.deploy(() => ({ renamed: job }))
+      await world.sleep(15_000)
+      t.ok(fleet.finished('renamed').length > 0)
+      t.same(fleet.problems(), [])
+    },
+  )
+})
+
 t.test('the status and the metrics show the last and the next run', async (t) => {
   await withFleet(
     {},
