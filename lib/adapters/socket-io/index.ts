@@ -39,15 +39,14 @@ export interface SocketIoAdapterOptions {
    * The time after which `fetchSockets` and `allRooms` omit a faulty server instead of failing with
    * `UNREACHABLE`, in milliseconds. If that server is only partitioned, the results then lack its
    * clients. The range is 0 to 86,400,000.
-   * @default 60,000
+   * @default the calls fail until the server returns, exits, restarts or is forgotten
    */
   readonly lossAfterMs?: number | undefined
 }
 
 const MAX_NAME_BYTES = 100
 const CALL_TIMEOUT = { range: [1, 3_600_000], whole: false, default: 5_000 } as const
-/** Socket.IO's clients notice the loss of their server within 45 s, and then connect to another server. */
-const LOSS_DELAY = { range: [0, 86_400_000], whole: false, default: 60_000 } as const
+const LOSS_DELAY = { range: [0, 86_400_000], whole: false } as const
 
 /**
  * Creates an adapter for one Socket.IO server. Events then reach the clients of every member that
@@ -63,13 +62,16 @@ export function createAdapter(
   options: SocketIoAdapterOptions = {},
 ): (namespace: object) => SocketIoAdapter {
   checkOptionNames({ name: true, timeoutMs: true, lossAfterMs: true }, options, 'createAdapter')
-  const { timeoutMs = CALL_TIMEOUT.default, lossAfterMs = LOSS_DELAY.default } = options
-  checkOption('lossAfterMs', LOSS_DELAY, lossAfterMs)
+  const { timeoutMs = CALL_TIMEOUT.default, lossAfterMs } = options
+  if (lossAfterMs !== undefined) checkOption('lossAfterMs', LOSS_DELAY, lossAfterMs)
   checkOption('timeoutMs', CALL_TIMEOUT, timeoutMs)
   const router = routerOf('createAdapter', cluster, options.name)
   // Socket.IO calls this function with `new`, so it cannot be an arrow function.
   return function (namespace) {
-    return new NamespaceAdapter(namespace as Namespace, router, { timeoutMs, lossAfterMs })
+    return new NamespaceAdapter(namespace as Namespace, router, {
+      timeoutMs,
+      lossAfterMs: lossAfterMs ?? Infinity,
+    })
   }
 }
 

@@ -264,7 +264,7 @@ export class NamespaceAdapter extends ClusterAdapter implements RoutedAdapter {
     const lostServers = (): string[] => router.links.lostServers(settings.lossAfterMs)
     return new Promise((resolve, reject) => {
       const [lost] = lostServers()
-      if (lost !== undefined) return reject(unreachableError(lost, settings))
+      if (lost !== undefined) return reject(unreachableError(lost))
       const responses: RemoteSocket[][] = []
       const data = { ...fields, opts: encodeOptions(options) }
       this.request(MessageType.FETCH_SOCKETS, data, options.flags!.timeout, {
@@ -273,7 +273,7 @@ export class NamespaceAdapter extends ClusterAdapter implements RoutedAdapter {
         },
         skip: (member) => {
           if (!router.canReceive(this)) reject(closedError())
-          else if (lostServers().includes(member)) reject(unreachableError(member, settings))
+          else if (lostServers().includes(member)) reject(unreachableError(member))
         },
         finish: (error) => (error ? reject(error) : resolve(responses.flat())),
       })
@@ -344,9 +344,9 @@ export class NamespaceAdapter extends ClusterAdapter implements RoutedAdapter {
   }
 }
 
-function unreachableError(member: string, { lossAfterMs }: AdapterSettings): GyreError {
+function unreachableError(member: string): GyreError {
   const problem = `cannot list all sockets, because the Socket.IO server on "${member}" is unreachable and may still have clients`
-  const advice = `retry later, because a server is omitted once it has been faulty for ${lossAfterMs} ms (lossAfterMs)`
+  const advice = "if its process has ended, run gyre forget, or set the adapter's lossAfterMs"
   return new GyreError('UNREACHABLE', `${problem}; ${advice}`)
 }
 

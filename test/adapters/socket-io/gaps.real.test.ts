@@ -195,16 +195,6 @@ t.test('fetchSockets fails while a server that may have clients is unreachable',
   }),
 )
 
-t.test('fetchSockets recovers from the loss of a host without an operator', (t) =>
-  withSites(async ({ world, sites }) => {
-    world.crash(2)
-    await world.sleep(50_000)
-    t.equal(await countOf(sites[0]), 'UNREACHABLE')
-    await world.sleep(20_000)
-    t.equal(await countOf(sites[0]), 6)
-  }),
-)
-
 t.test('fetchSockets omits a faulty server after lossAfterMs', (t) =>
   withSites(
     async ({ world, sites, isolate }) => {
