@@ -18,7 +18,7 @@ export const COMMON_NAMES: readonly string[] = words(`
   objectsOnRing CloseReason ObjectContext RingObjects
   fetchOnRing gracefulStop httpOnRing ownOf pathPart FetchHandler HttpHandler RingListener UpgradeHandler
   exportMetrics observe AdminServer meterCluster traceMessages
-  cacheOnRing RingCache schedule ScheduleContext ScheduleOptions createAdapter createEmitter SocketIoAdapter SocketIoEmitter
+  cacheOnRing RingCache schedule ScheduleContext createAdapter createEmitter SocketIoAdapter SocketIoEmitter
   redisGuard sqlGuard RedisGuard SqlGuard StaleTokenError
   postgresSeeds redisSeeds postgresStore PostgresStore redisStore sqliteStore SqliteDatabase
   Logger MemberEvent Mode RingKey Seed StateName Term Traits TypedAnswer TypedHandler TypedMessage
@@ -30,7 +30,7 @@ export const ADVANCED_NAMES: readonly string[] = words(`
   HedgedRequest Handler Message OrderedSender Codec json ClusterKeys newIdentity
   exportEntities importEntities EntityCodec ExportResult ImportResult adoptEntities AdoptionResult
   EntityDetails EntityError EntityMessage EntityRepair EntityRepairResult EntityTaskDetails
-  EntityTasks ListedTask TaskChangeResult TaskSelector TaskLimit TaskRule TaskRules TaskRuleOperations TaskRuleOptions
+  EntityTasks ListedTask TaskChangeResult TaskSelector TaskLimit TaskRule TaskRules TaskRuleOperations
   objectGuard tokenKeyOf Evaluate ObjectGuard QueryWithin
   postgresLeases PostgresLeases Query redisLeases
   openSwarm HyperswarmAdapter

@@ -1,9 +1,9 @@
-import { forbid } from '../../../histories/forbid.js'
-import { others } from '../../../plans/plan.js'
-import type { SimulatedWorld } from '../../../simulate/world/simulated-world.js'
-import { oneOf } from '../workload.js'
-import { CallLedger, type Request } from './call-ledger.js'
-import { METER_NODES, MeterService, type StoreKind } from './meter-service.js'
+import { forbid } from '../../histories/forbid.js'
+import { others } from '../../plans/plan.js'
+import type { SimulatedWorld } from '../../simulate/world/simulated-world.js'
+import { oneOf } from './workload.js'
+import { CallLedger, type Request } from './call-ids/call-ledger.js'
+import { METER_NODES, MeterService, type StoreKind } from './call-ids/meter-service.js'
 
 const NODES = others(METER_NODES, [])
 const [METERS, WALLETS] = [['meter-0'], ['wallet-0', 'wallet-1']]
