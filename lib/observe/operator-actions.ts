@@ -51,6 +51,7 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
     if (query.get('force') !== 'true') checkDrain(status, memberIds())
     setTraits({ weight: 0 })
     const keptRings = ringsWithoutHeir(status, memberIds())
+    if (query.get('details') === 'true') return { keptRings, drained: memberIds() }
     return keptRings.length > 0 ? { keptRings } : undefined
   },
   weight(cluster, { of, setTraits, memberIds }) {

@@ -17,10 +17,19 @@ interface Kept {
   readonly keptRings: readonly string[]
 }
 
-/** Describes the slots of the member whose status this is, except in the `ignored` rings. */
-function slotsIn({ id, rings }: ClusterStatus, ignored: readonly string[]): string[] {
+/** The response to a drain. An agent drains all of its members. An older member responds with a text. */
+interface Details extends Kept {
+  readonly drained: readonly string[]
+}
+
+/** Describes the slots of the `drained` members, except in the `ignored` rings. */
+function slotsIn(
+  { id, rings }: ClusterStatus,
+  ignored: readonly string[],
+  drained: readonly string[] = [id],
+): string[] {
   return rings.flatMap(({ name, shares }) => {
-    const { owned = 0 } = shares.find((share) => share.id === id) ?? {}
+    const owned = shares.reduce((sum, one) => sum + (drained.includes(one.id) ? one.owned : 0), 0)
     return owned > 0 && !ignored.includes(name) ? `slots of "${name}": ${owned}` : []
   })
 }
@@ -38,15 +47,15 @@ async function drain(
   { flags: { force, wait, timeout } }: { readonly flags: Readonly<Record<string, unknown>> },
 ): Promise<unknown> {
   const seconds = parseIntegerFlag('timeout', String(timeout ?? DEFAULT_TIMEOUT_SECONDS), 1, 86_400)
-  const result = await admin.act(force ? 'drain?force=true' : 'drain')
-  const { keptRings = [] } = result as Partial<Kept>
+  const result = await admin.act(`drain?details=true${force ? '&force=true' : ''}`)
+  const { keptRings = [], drained } = result as Partial<Details>
   const endsAt = performance.now() + 1_000 * seconds
   for (;;) {
     const status = (await admin.get('status')) as ClusterStatus
     const remaining = wait
-      ? [...slotsIn(status, []), ...tasksIn(status)]
-      : slotsIn(status, keptRings)
-    if (remaining.length === 0) return wait ? 'done' : result
+      ? [...slotsIn(status, [], drained), ...tasksIn(status)]
+      : slotsIn(status, keptRings, drained)
+    if (remaining.length === 0) return wait || keptRings.length === 0 ? 'done' : { keptRings }
     if (performance.now() >= endsAt) return { remaining }
     await sleep(POLL_MS)
   }

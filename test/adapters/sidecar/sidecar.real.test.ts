@@ -26,7 +26,13 @@ const UPGRADE = { connection: 'upgrade', upgrade: 'websocket' }
 
 /** Starts an in-process service that records the calls to its slot hooks. */
 async function service(t: Test) {
-  const state = { isWell: true, isHanging: false, told: [] as string[], seen: '' }
+  const state = {
+    isWell: true,
+    isHanging: false,
+    holdsHooks: false,
+    told: [] as string[],
+    seen: '',
+  }
   const server = createHttp(async (request, response) => {
     const { url = '', method, headers } = request
     const body = await text(request)
@@ -42,6 +48,7 @@ async function service(t: Test) {
     }
     if (url === '/healthz') response.statusCode = state.isWell ? 200 : 500
     if (url.startsWith('/slots')) state.told.push(`${method} ${url.split('?')[0]} ${body}`)
+    if (url.startsWith('/slots') && state.holdsHooks) await until(() => !state.holdsHooks)
     if (url.startsWith('/break'))
       return void response.write('begun', () => request.socket.destroy())
     response.end(
@@ -450,4 +457,40 @@ t.test('one agent serves several local instances, and checks the health of each'
   await sleep(2_000)
   await join(t, { id: 'web-3', seeds: [`127.0.0.1:${port}`], keys })
   t.equal(await lost, 1, 'the agent exits with 1, so that its supervisor restarts it')
+})
+
+t.test('the drain of an agent waits for the slots of all its instances', async (t) => {
+  const [quick, slow, heir] = [await service(t), await service(t), await service(t)]
+  const folder = t.testdir()
+  const token = pathTo(folder, 'token')
+  writeFileSync(token, 'a-token-of-some-length', { mode: 0o600 })
+  const start = async (id: string, copies: { port: number }[], ...flags: string[]) => {
+    const url = copies.map(({ port }) => `http://127.0.0.1:${port}`)
+    const hooks = { acquire: '/slots/acquire', release: '/slots/release' }
+    const settings = { url, listen: '127.0.0.1:0', key: 'path 2', slots: 16, ...hooks }
+    const [path, terminal] = [pathTo(folder, `${id}.yaml`), new FakeTerminal()]
+    writeFileSync(path, JSON.stringify({ id, bind: '127.0.0.1:0', service: settings }))
+    const ended = run(['agent', '--config', path, '--json', ...flags], terminal)
+    t.teardown(() => (terminal.interrupt(), ended))
+    await until(() => terminal.events('ready').length > 0)
+    return terminal
+  }
+  const agent = await start('web', [quick, slow], '--observe', '127.0.0.1:0', '--token-file', token)
+  const [[{ url }], [{ endpoint }]] = [agent.events('observed'), agent.events('ready')]
+  const drain = (...flags: string[]): Promise<number> =>
+    run(['drain', ...flags, '--member', String(url), '--token-file', token], new FakeTerminal())
+  const isSharedBy = async (count: number): Promise<boolean> => {
+    const { rings } = await (await fetch(`${url}status`)).json()
+    return rings[0].shares.filter(({ owned }) => owned > 0).length === count
+  }
+  await until(() => isSharedBy(2))
+  t.equal(await drain(), 64, 'the instances cannot take the slots of each other')
+
+  await start('heir', [heir], '--seed', String(endpoint))
+  await until(() => isSharedBy(3))
+  slow.state.holdsHooks = true
+  t.equal(await drain('--timeout', '2'), 1)
+  slow.state.holdsHooks = false
+  t.equal(await drain(), 0)
+  t.ok(await isSharedBy(1))
 })
