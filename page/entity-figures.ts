@@ -1,11 +1,5 @@
 // Turns the responses of `GET /entities` into the totals, rates and problems of the whole cluster.
-import {
-  type AdapterStatus,
-  type HistogramView,
-  type Status,
-  type Trouble,
-  compare,
-} from './data.ts'
+import { type AdapterStatus, type HistogramView, type Trouble } from './data.ts'
 
 /** The period over which rates and latencies are computed. */
 export const WINDOW_MS = 30_000
@@ -162,30 +156,4 @@ function hasRestarted(before: MemberFigures, after: MemberFigures): boolean {
     return (after.counters?.[name] ?? 0) < value
   }
   return after.at < before.at || Object.entries({ ...before.counters }).some(hasFallen)
-}
-
-const MAX_NAMES = 4
-
-/**
- * Adds the problems that other members have with the store of a type. The status itself already
- * includes the entities that are failing on other members.
- */
-export function withStoreTroubles(status: Status, types: readonly TypeFigures[]): Status {
-  // The status is more recent than the figures of the same member.
-  const reports = types
-    .flatMap(({ members }) => members)
-    .filter(({ member }) => member !== status.id)
-    .flatMap(({ member, troubles }) => troubles.map((trouble) => ({ member, trouble })))
-    .filter(({ trouble }) => !(trouble.code in FAILURES))
-  const keyOf = ({ code, ring }: Trouble): string => `${code} ${ring}`
-  const troubles = [...status.troubles]
-  for (const [key, group] of Map.groupBy(reports, ({ trouble }) => keyOf(trouble))) {
-    if (status.troubles.some((own) => keyOf(own) === key)) continue
-    // A single name would suggest that only one machine is affected.
-    const members = [...new Set(group.map(({ member }) => member))].toSorted(compare)
-    const names = members.length > MAX_NAMES ? `${members.length} members` : members.join(', ')
-    const [{ trouble }] = group
-    troubles.push({ ...trouble, message: `${trouble.message} (reported by ${names})`, members })
-  }
-  return { ...status, troubles: troubles.toSorted((a, b) => Number(b.urgent) - Number(a.urgent)) }
 }

@@ -15,6 +15,7 @@ import { HelpText } from './help-text.tsx'
 import { Id, Ids, Message } from './id.tsx'
 import { IdleMembers } from './idle-members.tsx'
 import { MemberHistory } from './members.tsx'
+import { hasTooManyPeers } from './peers.ts'
 import type { RingKeys } from './running-keys.ts'
 
 /** Maximum number of problems that are shown in full. The rest are only counted. */
@@ -46,7 +47,8 @@ export function headlineOf(findings: Findings): string {
   const live = members.filter(isLive).length
   const leaving = phase === 'leaving' ? '; this member is leaving' : ''
   const caveat = caveatOf(findings)
-  const verdict = caveat === undefined ? 'no problems' : `no problems, but ${caveat}`
+  const scope = hasTooManyPeers(findings.status) ? ' known to this member' : ''
+  const verdict = `no problems${scope}${caveat === undefined ? '' : `, but ${caveat}`}`
   return `${live} ${live === 1 ? 'member' : 'members'} alive, ${verdict}${leaving}.`
 }
 

@@ -4,7 +4,8 @@ import { type ActionRequest, undoDrain } from './actions.tsx'
 import { compare, isLeaving, isLive, isWithdrawn, read, formatDuration } from './data.ts'
 import type { MemberStatus, Pages, RingStatus, Status } from './data.ts'
 import { Id, Ids } from './id.tsx'
-import { MAX_QUERIED_MEMBERS, type RingKeys } from './running-keys.ts'
+import { MAX_QUERIED_MEMBERS, hasTooManyPeers } from './peers.ts'
+import type { RingKeys } from './running-keys.ts'
 
 const MARKS = { alive: '●', suspect: '◐', faulty: '✕', left: '○' } as const
 /**
@@ -293,7 +294,7 @@ export function Members({ status, keys, pages, act }: MembersProps) {
           {rings.some(hasLoad) && ', or its share of the load'}. The line marks its fair share.
           {keys.size > 0 && ' Keys are counted while their worker is running.'}
           {keys.size > 0 &&
-            members.filter(isLive).length > MAX_QUERIED_MEMBERS &&
+            hasTooManyPeers(status) &&
             ` With more than ${MAX_QUERIED_MEMBERS} members, only this member's keys are shown.`}
         </p>
       )}

@@ -15,21 +15,17 @@ import {
 } from './data.ts'
 import { Changes } from './changes.tsx'
 import { Entities } from './entities.tsx'
-import {
-  type FigureHistory,
-  type TypeFigures,
-  addSample,
-  withStoreTroubles,
-} from './entity-figures.ts'
+import { type FigureHistory, type TypeFigures, addSample } from './entity-figures.ts'
 import { ENTITY_TIMEOUT_MS } from './entity-route.ts'
 import { keepFocus } from './focus-keeper.ts'
 import { Id } from './id.tsx'
 import { Login } from './login.tsx'
 import { Members } from './members.tsx'
+import { usePeers, withPeerTroubles } from './peers.ts'
 import { usePolling } from './polling.ts'
 import { Rings } from './rings.tsx'
 import { Schedules } from './schedules.tsx'
-import { useRunningKeys } from './running-keys.ts'
+import { runningKeysOf } from './running-keys.ts'
 import { useSelection } from './selection.ts'
 import { Links, NoResponse, HealthSummary, StaleNotice, headlineOf } from './health-summary.tsx'
 
@@ -57,7 +53,7 @@ function Page() {
   const [selection, select] = useSelection()
   const tokenState = useTokenState()
   const [now, setNow] = useState(Date.now())
-  const keys = useRunningKeys(seen?.status)
+  const peers = usePeers(seen?.status)
   usePolling(async () => {
     try {
       const status = await read<Status>('status')
@@ -119,10 +115,10 @@ function Page() {
     return <NoResponse status={undefined} ageMs={0} reason={lost} pages={pages} />
   }
   const types = figures.samples.at(-1)?.types ?? []
-  const status = withStoreTroubles(seen.status, types)
+  const status = withPeerTroubles(seen.status, peers, types)
+  const keys = runningKeysOf(status, peers)
   const ageMs = Math.max(0, now - seen.at)
-  // The title omits the keys, because a hidden tab does not refresh them.
-  const headline = headlineOf({ status, figures, keys: new Map() })
+  const headline = headlineOf({ status, figures, keys })
   document.title = `${status.cluster}: ${lost === undefined ? headline : 'no response'}`
   const act = (next: ActionRequest): void => setWish({ ...next })
   return (

@@ -1,12 +1,4 @@
-import { useRef, useState } from 'preact/hooks'
-import { isLive, read, type RingStatus, type Status } from './data.ts'
-import { usePolling } from './polling.ts'
-
-/** The size of `/cluster` grows with the square of the members, so a larger cluster is not queried. */
-export const MAX_QUERIED_MEMBERS = 50
-const POLL_MS = 3_000
-/** The response waits for a hung member until the request to that member has timed out. */
-const TIMEOUT_MS = 15_000
+import type { RingStatus, Status } from './data.ts'
 
 /** The keys of one ring. A member is absent if it has not responded. */
 export type RingKeys = ReadonlyMap<string, number | 'no list'>
@@ -14,22 +6,12 @@ export type RingKeys = ReadonlyMap<string, number | 'no list'>
 const hasKeys = ({ runningKeys }: RingStatus): boolean => runningKeys !== undefined
 
 /** Returns the keys that each member runs, for every ring on which this member has called `eachKey`. */
-export function useRunningKeys(status: Status | undefined): ReadonlyMap<string, RingKeys> {
-  const [peers, setPeers] = useState<readonly Status[]>([])
-  const live = new Set(status?.members.filter(isLive).map(({ id }) => id))
-  const rings = status?.rings.filter(hasKeys) ?? []
-  const isNeeded = useRef(false)
-  isNeeded.current = rings.length > 0 && live.size <= MAX_QUERIED_MEMBERS
-  usePolling(async () => {
-    if (!isNeeded.current) return 250
-    const request = read<{ status?: Status }[]>('cluster', undefined, TIMEOUT_MS)
-    const responses = await request.catch(() => undefined)
-    if (responses) setPeers(responses.flatMap((response) => response.status ?? []))
-    return POLL_MS
-  })
-  const others = peers.filter(({ id }) => isNeeded.current && live.has(id) && id !== status?.id)
-  const statuses = status === undefined ? [] : [status, ...others]
-  return new Map(rings.map(({ name }) => [name, keysOf(name, statuses)]))
+export function runningKeysOf(
+  status: Status,
+  peers: readonly Status[],
+): ReadonlyMap<string, RingKeys> {
+  const rings = status.rings.filter(hasKeys)
+  return new Map(rings.map(({ name }) => [name, keysOf(name, [status, ...peers])]))
 }
 
 function keysOf(name: string, statuses: readonly Status[]): RingKeys {

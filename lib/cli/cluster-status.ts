@@ -66,14 +66,13 @@ interface PageStatus {
 }
 
 /**
- * Fetches a member's status. If `includeOthers` is true, also fetches the status of every other
+ * Fetches a member's status, and then the status of every other
  * live member. `keep` extracts the required fields from each status. The rest is discarded, because
  * a thousand full statuses would take 165 MB of memory.
  */
 export async function fetchStatuses<T>(
   member: MemberClient,
   options: OutsideOptions,
-  includeOthers: boolean,
   keep: (status: ClusterStatus) => T,
 ): Promise<ClusterStatuses<T>> {
   const first = await fetchStatus(member, options)
@@ -83,9 +82,7 @@ export async function fetchStatuses<T>(
   if (member.isAdminServer) {
     // Let the admin server query the other members, because this host may lack the route or the
     // keys to do so.
-    const answers = includeOthers
-      ? ((await member.admin.get('cluster')) as readonly PageStatus[])
-      : []
+    const answers = (await member.admin.get('cluster')) as readonly PageStatus[]
     for (const { member: id, status, error } of answers) {
       if (status === undefined) silent.push(`${id}: ${error}`)
       else if (id !== first.id) all.push(keep(normaliseStatus(status)))
@@ -93,9 +90,7 @@ export async function fetchStatuses<T>(
     return { first, all, silent }
   }
   const own = await member.endpoint()
-  const asked = first.members.filter(({ id, state }) => {
-    return includeOthers && state === 'alive' && id !== first.id
-  })
+  const asked = first.members.filter(({ id, state }) => state === 'alive' && id !== first.id)
   const askOther = async ({ id, endpoint }: MemberStatus): Promise<void> => {
     // If this host cannot reach the member, ask the first member to relay the request.
     const status = await askStatus(endpoint, options).catch((error: unknown) => {

@@ -59,7 +59,7 @@ export async function keys(args: readonly string[], terminal: Terminal): Promise
   needed('key-file')
   const options = outsideOptions(values, terminal)
   if (verb === 'list') {
-    const known = await fetchStatuses(member, options, true, (one) => ({
+    const known = await fetchStatuses(member, options, (one) => ({
       id: one.id,
       keys: one.keys,
     }))

@@ -40,7 +40,7 @@ export async function links(args: readonly string[], terminal: Terminal): Promis
   const values = parseFlags(args, JSON_FLAGS)
   const options = outsideOptions(values, terminal)
   const member = connectToMember(values, terminal)
-  const { all: asked, silent } = await fetchStatuses(member, options, true, (one) => {
+  const { all: asked, silent } = await fetchStatuses(member, options, (one) => {
     const { id, troubles } = summaryOf(one)
     return { id, troubles: troubles.filter(({ isFault }) => isFault), ways: pathsOf(one) }
   })

@@ -43,7 +43,7 @@ export async function status(args: readonly string[], terminal: Terminal): Promi
     first,
     all: everyone,
     silent,
-  } = await fetchStatuses(member, options, true, (one) => {
+  } = await fetchStatuses(member, options, (one) => {
     if (values.json && (values.all || printed++ === 0)) terminal.out(jsonLine(one))
     return summaryOf(one)
   })
@@ -57,7 +57,7 @@ export async function status(args: readonly string[], terminal: Terminal): Promi
     // Check again after a delay. The members respond at slightly different times, so a slot that
     // was moving may have been counted twice.
     await sleep(RECHECK_DELAY_MS)
-    doubled = doubleOwnershipNotes((await fetchStatuses(member, options, true, summaryOf)).all)
+    doubled = doubleOwnershipNotes((await fetchStatuses(member, options, summaryOf)).all)
   }
   const notes = [...disagreementNotes(all, silent), ...doubled]
   const adapters = all.flatMap((one) => one.adapters)

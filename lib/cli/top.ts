@@ -1,13 +1,13 @@
 import { printable } from '../base/printable.js'
 import type { ClusterStatus } from '../cluster/index.js'
 import { type Terminal, parseFlags, formatDuration, wrapText } from '../terminal/index.js'
-import { MEMBER_FLAGS, fetchStatus } from './cluster-status.js'
+import { MEMBER_FLAGS, fetchStatus, fetchStatuses } from './cluster-status.js'
 import { outsideOptions } from './flags/key-files.js'
 import { connectToMember } from './admin/member-client.js'
 import { ADDRESS_HELP, TOKEN_HELP } from './admin/admin-client.js'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { errorMessage } from '../base/error.js'
-import { summaryOf, problemLines } from './status-summary.js'
+import { type StatusSummary, summaryOf, problemLines } from './status-summary.js'
 import { renderStatus } from './status-view.js'
 
 export const TOP_HELP: string = `gyre top — show the cluster's status, refreshed every second
@@ -27,6 +27,8 @@ Keyboard shortcuts:
   q, Ctrl-C             Quit. The exit code is 1 if the member has never responded.`
 
 const REFRESH_MS = 1_000
+/** The other members are queried less often in a large cluster, where each status is large too. */
+const SURVEY_MS_PER_MEMBER = 100
 /** Time after which the member is shown as not responding. */
 const RESPONSE_TIMEOUT_MS = 3_000
 
@@ -62,6 +64,15 @@ export async function top(args: readonly string[], terminal: Terminal): Promise<
       fault = errorMessage(error)
     }
   }
+  // Some problems are known only to the member that has them. A hung member must not delay the view.
+  let others: readonly StatusSummary[] = []
+  let surveyAt = 0
+  const survey = async ({ members }: ClusterStatus): Promise<void> => {
+    surveyAt = Infinity
+    const statuses = await fetchStatuses(member, options, summaryOf).catch(() => undefined)
+    others = statuses?.all.slice(1) ?? others
+    surveyAt = performance.now() + SURVEY_MS_PER_MEMBER * members.length
+  }
   const lines = (): string[] => {
     const { columns, rows = 0, hasColours } = terminal
     const silentMs = performance.now() - (last?.at ?? 0)
@@ -69,7 +80,9 @@ export async function top(args: readonly string[], terminal: Terminal): Promise<
     if (isHelp) return TOP_HELP.split('\n')
     if (last === undefined) return wrapText(printable(fault ?? 'waiting for the member …'), columns)
     const { status } = last
-    const notes = isSilent ? [noResponseNote(status, silentMs)] : problemLines([summaryOf(status)])
+    const notes = isSilent
+      ? [noResponseNote(status, silentMs)]
+      : problemLines([summaryOf(status), ...others])
     return renderStatus(status, notes, { columns, rows, hasColours, above })
   }
   const draw = (): void => {
@@ -88,6 +101,7 @@ export async function top(args: readonly string[], terminal: Terminal): Promise<
   while (!signal.aborted) {
     pending ??= refresh().finally(() => (pending = undefined))
     await Promise.race([pending, pause()])
+    if (last !== undefined && performance.now() >= surveyAt) void survey(last.status)
     draw()
     await pause()
   }

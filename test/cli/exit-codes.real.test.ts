@@ -29,7 +29,7 @@ async function start(t, count) {
   }
   const post = (path) =>
     fetch(url + path, { method: 'POST', headers: { authorization: `Bearer ${TOKEN}` } })
-  return { members, gyre, post }
+  return { members, url, gyre, post }
 }
 
 t.test('a drain succeeds only once the slots have moved', async (t) => {
@@ -70,12 +70,17 @@ t.test('a leave succeeds only once the member has left', async (t) => {
 })
 
 t.test('the status fails for the workers of another member', async (t) => {
-  const { members, gyre } = await start(t, 2)
+  const { members, url, gyre } = await start(t, 2)
   t.match(await gyre('status'), /^0 /)
   const ring = members[1].ring('feeds', { slots: 4 })
   ring.each(() => Promise.reject(new Error('a bad release')))
   await until(() => members[1].status().troubles.some(({ code }) => code === 'WORKERS_FAILING'))
   t.match(await gyre('status'), /^1 [^]*m1: \d of the workers in ring "feeds" keeps? failing/)
+  const terminal = new FakeTerminal()
+  const watching = run(['top', '--member', url], terminal)
+  await until(() => terminal.lines.some((line) => /m1: \d of the workers/.test(line)))
+  terminal.interrupt()
+  await watching
   t.match(await gyre('status --json'), /^1 \{[^\n]*$/, 'the JSON describes one member')
   t.match(await gyre('owner feeds 42'), /^0 m1 .* owns key "42".*\nm1 .* owns the integer key 42/)
   t.match(await gyre('owner fedes 42'), /^64 .*no live member has opened ring "fedes"/)

@@ -228,6 +228,14 @@ t.test('failing work', { skip }, async (t) => {
   })
 })
 
+t.test('the page shows the failing workers of another member', { skip }, async (t) => {
+  const { members, verdict } = await start(t, 2)
+  await verdict.getByText('no problems').waitFor()
+  members[1].ring('feeds', { slots: 4 }).each(() => Promise.reject(new Error('a bad release')))
+  await verdict.getByText(/workers in ring "feeds" keeps? failing.*reported by m1/).waitFor()
+  t.notMatch(await verdict.textContent(), 'no problems')
+})
+
 t.test('the page follows an outage of PostgreSQL', { skip: skip || noPostgres }, async (t) => {
   const database = await startPostgres()
   const pool = new pg.Pool({ connectionString: database.url }).on('error', () => {})

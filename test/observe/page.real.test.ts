@@ -288,6 +288,8 @@ t.test('the status page shows running keys, a missing list and a leader', { skip
   )
   const rings = clusters.map((cluster) => cluster.ring('feeds', { slots: 4 }))
   for (const cluster of clusters) cluster.ring('leader', { slots: 1 })
+  // A member without a list takes no slots, but keeps those that it already has.
+  await until(() => rings.every((ring) => ring.status.settled && ring.owned.length > 0))
   const lists = rings.map((ring) => ring.eachKey(({ signal }) => once(signal, 'abort')))
   const keys = Array.from({ length: 100 }, (_, at) => `feed-${at}`)
   lists[0].set(keys)
