@@ -12,7 +12,9 @@ import type { UserProcessManager } from './user-process-manager.js'
 import { labelOf } from './written-plan.js'
 
 /** A plan is copied and shortened on its way to a run, so its faults lose their identity. */
-const keyOf = ({ kind, atMs }: Fault): string => `${kind} ${atMs}`
+function keyOf({ kind, atMs, nodes, trigger }: Fault): string {
+  return JSON.stringify([kind, atMs, nodes, trigger?.on, trigger?.text, trigger?.withinMs])
+}
 
 /** Compares the faults that a run has applied with its plan. */
 export class FaultAudit {

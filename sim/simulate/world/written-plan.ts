@@ -72,12 +72,14 @@ function* ignoredFields(fault: Fault): Generator<string> {
       yield `does not accept "with.${name}"; ${names ? `use one of ${names}` : 'remove "with"'}`
     else if (!isValid(takes[name], value)) {
       const { unit } = takes[name]
-      const expected = typeof unit === 'string' ? 'a number' : `one of ${unit.join(', ')}`
+      const number = unit === 'rate' ? 'a number from 0 to 1' : 'a number'
+      const expected = typeof unit === 'string' ? number : `one of ${unit.join(', ')}`
       yield `cannot apply "with.${name}"; expected ${expected}, got ${inspect(value)}`
     }
   }
 }
 
 function isValid({ unit }: Argument, value: number | string): boolean {
+  if (unit === 'rate') return Number(value) >= 0 && Number(value) <= 1
   return typeof unit === 'string' ? !Number.isNaN(Number(value)) : unit.includes(String(value))
 }

@@ -154,6 +154,20 @@ t.test('a plan that runs as written passes', async (t) => {
   t.equal(await failureOf({ swarm: { mix: 'service', without } }), '')
 })
 
+t.test('faults of one kind and time are each judged by their own trigger', async (t) => {
+  const trigger = { on: 'store', text: 'no such write' }
+  const optional = { kind: 'kill', trigger: { ...trigger, withinMs: 1_000 } }
+  t.match(await failureOf(plan({ kind: 'kill', trigger }, optional)), /never began/)
+  t.equal(await failureOf(plan(optional, { kind: 'kill', nodes })), '')
+})
+
+t.test('a rate must be a fraction', async (t) => {
+  const loss = (rate) => plan({ kind: 'loss', forMs: 1_000, with: { rate } })
+  for (const rate of [30, -0.3])
+    t.match(await failureOf(loss(rate)), /^USAGE .*expected a number from 0 to 1/)
+  t.equal(await failureOf(loss(1)), '')
+})
+
 t.test('a random fault that finds no target does not fail its seed', async (t) => {
   const preempted = { faults: 9, kinds: ['kill'], fromMs: 0, untilMs: 900 }
   t.equal(await failureOf({ ...plan({ kind: 'kill', nodes }), nodes: 1, swarm: preempted }), '')
