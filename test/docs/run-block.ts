@@ -73,6 +73,7 @@ function programOf({ code, isTyped }: Block, names: readonly string[]): Program 
     })
     .replaceAll(/^import (\w+) from ('[^']+');?$/gm, 'const $1 = (await load($2)).default')
     .replace(/^export default /m, 'return ')
+    .replaceAll(/^export (?=class )/gm, '')
   const AsyncFunction = (async () => {}).constructor as new (...args: string[]) => Program
   return new AsyncFunction(`{ ${['load', ...names].join(', ')} }`, `{ ${body}\n}`)
 }

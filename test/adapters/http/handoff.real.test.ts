@@ -169,6 +169,8 @@ t.test(
         'upgrade: websocket',
       ]
       socket.write(`${lines.join('\r\n')}\r\n\r\n`)
+      // A leave waits until the owner has closed its side too, as every WebSocket server does.
+      socket.resume().once('end', () => socket.end())
     }
     const all = await webNodes(t, 2, () => listener, { upgrade })
     const [{ cluster, ring, port, server }] = all
