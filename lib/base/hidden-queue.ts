@@ -10,7 +10,7 @@ const ORDER = { min: 12, max: 32, penalty: 8 }
 /** A run that overtakes within this time has bypassed the queue, as a cache hit does. */
 const BYPASS_MS = 10
 /** The share of a caller's remaining time that the expected duration may take. */
-const USABLE_SHARE = 2 / 3
+const USABLE_SHARE = 0.85
 const SMOOTHING = 1 / 16
 
 export const QUEUE_TOO_LONG =
@@ -56,7 +56,7 @@ export class HiddenQueue {
     return this.doublings >= MIN_DOUBLINGS && this.order >= ORDER.min
   }
 
-  /** Returns whether a run that starts now can be expected to finish well before `endsAt`. */
+  /** Returns whether a run that starts now can be expected to finish before `endsAt`. */
   hasRoom(now: number, endsAt: number): boolean {
     if (!this.isEvident || now > this.validUntil) return true
     return this.running * this.msPerRun <= USABLE_SHARE * Math.max(0, endsAt - now)

@@ -16,6 +16,9 @@ const HOLD_MS = 20
  */
 const MAX_LANE_CALLS = 2_048
 
+/** The reason of the `BUSY` reply to a call that has waited until it was late. */
+export const WAITED_TOO_LONG = 'the request has waited too long for the CPU'
+
 /** Identifies the calls that must start in order, such as those of one connection. */
 export type Lane = string | { taken?(): Promise<void> | undefined }
 

@@ -27,6 +27,8 @@ for (const kind of ['route', 'exclusive route', 'topic']) {
       const runsInTime = runs
       await put(0, 20_000)
       t.ok(burst.some(({ status }) => status === 'rejected'))
+      const isRetried = ({ reason }) => /was busy for .* waited too long/.test(reason?.message)
+      t.equal(burst.filter(isRetried).length, 0, 'a request that was too late is not retried')
       // A few requests can start while their cancellations are in flight.
       t.ok(runs - runsInTime < 10, `${runs - runsInTime - 1} requests have started afterwards`)
     },

@@ -129,6 +129,7 @@ const DURATIONS = {
   'no time or a second': [(random) => (random() < 0.2 ? 1 : 1_000), 5_000],
   'a long poll': [(random) => (random() < 0.1 ? 25_000 * random() : 25_000), 30_000],
   'longer after a sudden slowdown': [(_random, now) => (now < 60_000 ? 20 : 4_000), 5_000],
+  'longer after a gradual slowdown': [(_random, now) => Math.min(3_500, 100 + now / 8), 5_000],
 }
 const LOADS = {
   'a steady load': () => 200,
@@ -160,6 +161,13 @@ t.test(
     t.ok(queries > 11_000 && late < 0.1 * queries, `${late} of ${queries} queries are late`)
   },
 )
+
+t.test('a pool that finishes each batch within the timeout refuses nothing', async (t) => {
+  let freeAt = 0
+  const query = (_random, now) => (freeAt = Math.max(freeAt, now) + 10) - now
+  const batches = (now) => (now % 10_000 < 450 ? 1_000 : 0)
+  t.equal(refusedShare(batches, query, 5_000), 0)
+})
 
 t.test('runs that hang do not close a handler for good', async (t) => {
   const queue = new HiddenQueue()
