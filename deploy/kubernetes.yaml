@@ -19,7 +19,7 @@ spec:
 ---
 # WARNING: If you use a ring in majority mode, never force-delete a voter's pod while its node is unreachable.
 # The old process may still be running, and two voters with the same id can give a slot two owners. See
-# docs/operations/voters.md#safety-rules.
+# docs/guides/partitions.md#safety-rules.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: { name: gyre }

@@ -55,7 +55,7 @@ function ringOptions(node: SimulatedNode, mode: Mode): ClusterRingOptions {
 async function serve(node: SimulatedNode, mode: Mode): Promise<void> {
   // If members open an `available` ring before they have discovered each other, two of them can
   // take the same slot, as they would during a partition. On its first start, a process therefore
-  // waits for all members, as docs/guides/state-transfer.md advises.
+  // waits for all members, as docs/guides/discovery.md describes.
   const minMembers = node.disk.has('started') ? 1 : NODES
   node.disk.set('started', true)
   const cluster = await node.join({ leaveMs: LEAVE_MS, minMembers })

@@ -63,7 +63,7 @@ export const CARTS: Service = {
   clients: (world, get) => listClients(world, get, true),
 }
 
-const GAMES = printed('docs/guides/state-transfer.md', 'const games')
+const GAMES = printed('docs/guides/live-objects.md', 'const games')
 
 export const LIVE_OBJECTS: Service = {
   mainOf: ({ code }) => `${START}

@@ -12,7 +12,7 @@ async function load(t: Test, adapt = (code: string) => code) {
   const { server, get } = playBucket()
   await once(server.listen(0, '127.0.0.1'), 'listening')
   t.teardown(() => server.close().closeAllConnections())
-  const games = printed('docs/guides/state-transfer.md', 'const games')
+  const games = printed('docs/guides/live-objects.md', 'const games')
   const code = `const [bucket, signing] = ['http://127.0.0.1:${server.address().port}', fetch]
     const [ring, objectsOnRing, setInterval] = [{}, (_, hooks) => hooks, () => {}]
     ${printed(GUIDE, 'function read', 'signing')}
