@@ -1,4 +1,4 @@
-# Prometheus alerting rules for gyre. Each alert has a runbook in docs/operations/runbooks.md.
+# Prometheus alerting rules for gyre. Each alert has a runbook in docs/operations/troubleshooting.md.
 #
 # Prometheus must scrape every member at least once a minute, because several rules compare the metrics of
 # different members.
@@ -21,7 +21,7 @@ groups:
           description: >-
             Prometheus cannot scrape any member, so the cluster may not be doing any work. Check
             whether the member processes are running.
-          runbook: docs/operations/runbooks.md#gyreclusterdown
+          runbook: docs/operations/troubleshooting.md#gyreclusterdown
       - alert: GyreMembersFaulty
         # A restarted member does not know about earlier failures, so its metrics would resolve the alert too
         # early. The rule therefore reads its own ALERTS_FOR_STATE series, and keeps firing until a member
@@ -41,7 +41,7 @@ groups:
           description: >-
             The member was declared faulty and has not returned. Restart it, or remove it with
             gyre forget if it will not return.
-          runbook: docs/operations/runbooks.md#gyremembersfaulty
+          runbook: docs/operations/troubleshooting.md#members_faulty
       - alert: GyreViewsDiffer
         # Fires if any of these conditions holds:
         # - Prometheus scrapes more members than any single member has seen alive.
@@ -64,7 +64,7 @@ groups:
           description: >-
             The network is probably partitioned, so work may be done twice. Run gyre status --all
             against a member on each side, and check the firewalls and routes between them.
-          runbook: docs/operations/runbooks.md#gyreviewsdiffer
+          runbook: docs/operations/troubleshooting.md#views_differ
       - alert: GyreAlone
         expr: >
           (gyre_alone == 1) * ignoring (member, id, version) group_left (member) label_replace(gyre_info, "member", "$1", "id", "(.+)")
@@ -76,7 +76,7 @@ groups:
           description: >-
             The member is isolated from the cluster. Run gyre doctor on its host to check its
             seeds, ports, cluster name and encryption key.
-          runbook: docs/operations/runbooks.md#gyrealone
+          runbook: docs/operations/troubleshooting.md#alone
       - alert: GyreMemberUnreliable
         # The window bridges the outages of the member, during which its peers do not report it.
         expr: >
@@ -89,7 +89,7 @@ groups:
             Its healthy peers keep failing to reach the member. Check it for packet loss, a flapping
             link and long pauses. If it has kept its slots, run gyre status to find out why. If the
             evidence is crashes, the member is in a crash loop, so read its earlier logs instead.
-          runbook: docs/operations/runbooks.md#gyrememberunreliable
+          runbook: docs/operations/troubleshooting.md#an-unreliable-member
       - alert: GyreSlow
         expr: >
           (gyre_health_score > 2) * ignoring (member, id, version) group_left (member) label_replace(gyre_info, "member", "$1", "id", "(.+)")
@@ -101,7 +101,7 @@ groups:
           description: >-
             The member may be wrongly declared faulty and lose its slots. Check it for a blocked
             event loop, high CPU load and packet loss.
-          runbook: docs/operations/runbooks.md#gyreslow
+          runbook: docs/operations/troubleshooting.md#slow
       - alert: GyreSlotsUnowned
         # Members that started less than two minutes ago are ignored, because they may not know every owner
         # yet.
@@ -115,7 +115,7 @@ groups:
           description: >-
             Requests and jobs for these slots are not being processed. Run gyre status --all to
             find the cause, such as a lost quorum or an unreachable lease store.
-          runbook: docs/operations/runbooks.md#gyreslotsunowned
+          runbook: docs/operations/troubleshooting.md#slots_unowned
       - alert: GyreRingClosed
         expr: >
           max by (namespace, job, cluster, exported_cluster, member) (
@@ -129,7 +129,7 @@ groups:
           description: >-
             All of the member's requests on that ring fail, although its health checks pass. Run gyre
             status --all to see the ring and the cause.
-          runbook: docs/operations/runbooks.md#gyreringclosed
+          runbook: docs/operations/troubleshooting.md#ring_closed
       - alert: GyreLeaseStoreUnreachable
         # This is only a warning, because GyreSlotsUnowned fires too unless other members have taken over.
         expr: >
@@ -144,7 +144,7 @@ groups:
           description: >-
             The member serves no slots of the ring. Run gyre status --all, and check the store and
             the member's connection and credentials.
-          runbook: docs/operations/runbooks.md#gyreleasestoreunreachable
+          runbook: docs/operations/troubleshooting.md#store_down
       - alert: GyreTwoOwners
         # Members are scraped at different times, so a slot that has just moved can be counted twice. The rule
         # therefore applies only when no slot has moved for two minutes.
@@ -160,7 +160,7 @@ groups:
           description: >-
             Work for these slots is being done twice (split brain). Check for a network partition
             between the members.
-          runbook: docs/operations/runbooks.md#gyretwoowners
+          runbook: docs/operations/troubleshooting.md#gyretwoowners
       - alert: GyreDetour
         expr: >
           max by (namespace, job, cluster, exported_cluster, code, member) (gyre_member_fault) > 0
@@ -174,7 +174,7 @@ groups:
             Requests to the member may take a slower fallback path or fail. Run gyre links to find
             out which port, address or clock needs to be fixed. NO_STREAMS can also mean that the
             member has run out of file descriptors.
-          runbook: docs/operations/runbooks.md#gyredetour
+          runbook: docs/operations/troubleshooting.md#network-faults
       - alert: GyreFlapping
         # Fires if a member has restarted three times, has changed between faulty and alive three times, or
         # has repeatedly had to refute suspicions that it had failed.
@@ -192,7 +192,7 @@ groups:
           description: >-
             The member is restarting repeatedly or is often suspected of having failed. Check its
             log for crashes, and check it for a blocked event loop and packet loss.
-          runbook: docs/operations/runbooks.md#gyreflapping
+          runbook: docs/operations/troubleshooting.md#gyreflapping
       - alert: GyreBackupsMissing
         expr: >
           sum by (namespace, job, cluster, exported_cluster, type) (gyre_entities_slots_without_backup) > 0
@@ -203,7 +203,7 @@ groups:
           description: >-
             One more crash can lose these entities. Start another member, and do not restart any
             member until the copies are complete.
-          runbook: docs/operations/runbooks.md#gyrebackupsmissing
+          runbook: docs/operations/troubleshooting.md#backups_missing
       - alert: GyreMemoryLow
         expr: >
           max by (namespace, job, cluster, exported_cluster) (gyre_trouble{code=~"MEMORY_LOW|MEMORY_FULL"}) > 0
@@ -214,7 +214,7 @@ groups:
           description: >-
             A restart or a crash can leave entities without a backup. Add members, raise their heap
             limit, or delete entities.
-          runbook: docs/operations/runbooks.md#gyrememorylow
+          runbook: docs/operations/troubleshooting.md#memory_low
       - alert: GyreMemoryFull
         # A store at its limit is full only intermittently, because the limit follows the measured heap.
         expr: >
@@ -225,7 +225,7 @@ groups:
           description: >-
             Calls that enlarge an entity fail. Add members or delete entities, and do not restart a
             member first.
-          runbook: docs/operations/runbooks.md#gyrememoryfull
+          runbook: docs/operations/troubleshooting.md#memory_full
       - alert: GyreSlotsWaiting
         expr: >
           sum by (namespace, job, cluster, exported_cluster, type) (gyre_entities_slots_waiting) > 0
@@ -236,7 +236,7 @@ groups:
           description: >-
             Calls to these entities fail, because their slots wait for other members. Run gyre
             status --all to find out which members are missing.
-          runbook: docs/operations/runbooks.md#gyreslotswaiting
+          runbook: docs/operations/troubleshooting.md#slots_waiting
       - alert: GyreDatabaseUnreachable
         expr: >
           max by (namespace, job, cluster, exported_cluster, member) (
@@ -250,7 +250,7 @@ groups:
           description: >-
             Calls to the member's entities fail unless other members have taken over its slots. Run
             gyre status --all, and check the database and the member's connection to it.
-          runbook: docs/operations/runbooks.md#gyredatabaseunreachable
+          runbook: docs/operations/troubleshooting.md#database_unreachable
       - alert: GyreStoresDiffer
         expr: >
           max by (namespace, job, cluster, exported_cluster) (gyre_trouble{code="STORES_DIFFER"}) > 0
@@ -261,7 +261,7 @@ groups:
           description: >-
             An entity changes its state when it moves between these members. Run gyre status --all
             to find out which members differ, and connect them to the same database.
-          runbook: docs/operations/runbooks.md#gyrestoresdiffer
+          runbook: docs/operations/troubleshooting.md#stores_differ
       - alert: GyreBackupStalled
         expr: >
           max by (namespace, job, cluster, exported_cluster, member) (
@@ -275,7 +275,7 @@ groups:
           description: >-
             The backup responds to probes, but large messages may not reach it. Run gyre status --all
             to find out which member is affected, and check its network.
-          runbook: docs/operations/runbooks.md#gyrebackupstalled
+          runbook: docs/operations/troubleshooting.md#backup_stalled
       - alert: GyreHostWithheld
         expr: >
           max by (namespace, job, cluster, exported_cluster, member) (
@@ -289,7 +289,7 @@ groups:
           description: >-
             Its database has failed its check, or its options differ from those of the other hosts, so the
             member owns no slots of the type and is not ready. Its status names the cause.
-          runbook: docs/operations/runbooks.md#gyrehostwithheld
+          runbook: docs/operations/troubleshooting.md#host_withheld
       - alert: GyrePossibleLoss
         expr: >
           max by (namespace, job, cluster, exported_cluster, member) (
@@ -302,7 +302,7 @@ groups:
           description: >-
             The memory store has continued without members that were out of contact. Find out whether
             those members served calls before they stopped.
-          runbook: docs/operations/runbooks.md#gyrepossibleloss
+          runbook: docs/operations/troubleshooting.md#possible_loss
       - alert: GyreEntitiesLost
         # The second condition covers a member that reports a loss before its first scrape.
         expr: >
@@ -316,7 +316,7 @@ groups:
           description: >-
             In the last hour, the memory store has lost all copies of some slots, or a database has
             gone back in time. Import a backup, or repeat the lost calls.
-          runbook: docs/operations/runbooks.md#gyreentitieslost
+          runbook: docs/operations/troubleshooting.md#entities_lost
       - alert: GyreRecordsDamaged
         expr: >
           sum by (namespace, job, cluster, exported_cluster, type) (gyre_entities_damaged_records) > 0
@@ -326,7 +326,7 @@ groups:
           description: >-
             Calls to these entities fail. The status page lists their keys. Replace their state, or
             delete them.
-          runbook: docs/operations/runbooks.md#gyrerecordsdamaged
+          runbook: docs/operations/troubleshooting.md#records_damaged
       - alert: GyreCommitsRejected
         expr: >
           sum by (namespace, job, cluster, exported_cluster, type) (gyre_entities_rejected_records) > 0
@@ -337,7 +337,7 @@ groups:
           description: >-
             Calls that change these entities fail. The status page lists their keys, and the store's
             error.
-          runbook: docs/operations/runbooks.md#gyrecommitsrejected
+          runbook: docs/operations/troubleshooting.md#commits_rejected
       - alert: GyreStateTooNew
         expr: >
           sum by (namespace, job, cluster, exported_cluster, type) (gyre_entities_newer_records) > 0
@@ -348,7 +348,7 @@ groups:
           description: >-
             Calls to these entities fail, because no host with their version can take them. Finish
             the deployment, or restore the higher version if it was rolled back.
-          runbook: docs/operations/runbooks.md#gyrestatetoonew
+          runbook: docs/operations/troubleshooting.md#state_too_new
       - alert: GyreAlarmsFailing
         expr: >
           sum by (namespace, job, cluster, exported_cluster, type) (gyre_entities_failing_alarms) > 0
@@ -359,7 +359,7 @@ groups:
           description: >-
             The alarms are retried, but their work is not being done. The status page lists the keys
             and the errors.
-          runbook: docs/operations/runbooks.md#gyrealarmsfailing
+          runbook: docs/operations/troubleshooting.md#alarms_failing
       - alert: GyreMessagesStuck
         expr: >
           sum by (namespace, job, cluster, exported_cluster, type) (gyre_entities_stuck_outboxes) > 0
@@ -370,7 +370,7 @@ groups:
           description: >-
             The messages are retried, and later messages to the same receivers wait behind them. The
             status page lists the senders and the errors.
-          runbook: docs/operations/runbooks.md#gyremessagesstuck
+          runbook: docs/operations/troubleshooting.md#messages_stuck
       - alert: GyreMessagesDropped
         expr: >
           sum by (namespace, job, cluster, exported_cluster, type) (gyre_entities_dropping_receivers) > 0
@@ -381,7 +381,7 @@ groups:
           description: >-
             The messages are kept until you resend or discard them.
             The status page lists the keys and the errors.
-          runbook: docs/operations/runbooks.md#gyremessagesdropped
+          runbook: docs/operations/troubleshooting.md#messages_dropped
       - alert: GyreTasksStuck
         expr: >
           sum by (namespace, job, cluster, exported_cluster, type) (gyre_entities_stuck_tasks) > 0
@@ -392,7 +392,7 @@ groups:
           description: >-
             The tasks and their callbacks are retried, but their work is not being done. The status
             page lists the keys and the errors.
-          runbook: docs/operations/runbooks.md#gyretasksstuck
+          runbook: docs/operations/troubleshooting.md#tasks_stuck
       - alert: GyreTasksFailing
         expr: >
           sum by (namespace, job, cluster, exported_cluster, type) (gyre_entities_failing_tasks) > 0
@@ -403,7 +403,7 @@ groups:
           description: >-
             The functions of the tasks throw or time out, so their work is not being done.
             The status page lists the keys and the errors.
-          runbook: docs/operations/runbooks.md#gyretasksfailing
+          runbook: docs/operations/troubleshooting.md#tasks_failing
       - alert: GyreWorkersFailing
         expr: >
           sum by (namespace, job, cluster, exported_cluster, name)
@@ -415,7 +415,7 @@ groups:
           description: >-
             The workers throw soon after each restart, so their work is not being done.
             Run gyre status --all to see the keys and the latest error.
-          runbook: docs/operations/runbooks.md#gyreworkersfailing
+          runbook: docs/operations/troubleshooting.md#workers_failing
       - alert: GyreOverloaded
         expr: >
           max by (namespace, job, cluster, exported_cluster) (gyre_trouble{code="OVERLOADED"}) > 0
@@ -426,7 +426,7 @@ groups:
           description: >-
             Calls are slow or are refused. Run gyre status --all to see what the calls wait for,
             and what helps.
-          runbook: docs/operations/runbooks.md#gyreoverloaded
+          runbook: docs/operations/troubleshooting.md#overloaded
       - alert: GyreTasksWaiting
         expr: >
           max by (namespace, job, cluster, exported_cluster, type) (gyre_entities_task_wait_seconds) > 60
@@ -437,7 +437,7 @@ groups:
           description: >-
             The members that may run these tasks have reached maxTasks. Add members, or increase
             maxTasks.
-          runbook: docs/operations/runbooks.md#gyretaskswaiting
+          runbook: docs/operations/troubleshooting.md#gyretaskswaiting
       - alert: GyreTasksLimited
         # The gauge drops briefly whenever a group reaches a limit of its own.
         expr: >
@@ -449,7 +449,7 @@ groups:
           description: >-
             A limit for the whole type or for a task name lets too few tasks start, so more members
             would not help. Run gyre status --all to see the limits and their backlogs.
-          runbook: docs/operations/runbooks.md#gyretaskslimited
+          runbook: docs/operations/troubleshooting.md#gyretaskslimited
       - alert: GyreSchedulesBehind
         expr: >
           max by (namespace, job, cluster, exported_cluster, schedule) (gyre_schedule_behind_seconds) > 60
@@ -460,7 +460,7 @@ groups:
           description: >-
             A run has been due for more than a minute, because the schedule is paused, or because an
             earlier run is slow or keeps failing. Run gyre status to see the current run.
-          runbook: docs/operations/runbooks.md#gyreschedulesbehind
+          runbook: docs/operations/troubleshooting.md#schedules_behind
       - alert: GyreLogsStuck
         expr: >
           sum by (namespace, job, cluster, exported_cluster, type) (gyre_entities_stuck_logs) > 0
@@ -471,4 +471,4 @@ groups:
           description: >-
             The pages are retried, and appends fail once too many entries are waiting.
             The status page lists the keys and the errors.
-          runbook: docs/operations/runbooks.md#gyrelogsstuck
+          runbook: docs/operations/troubleshooting.md#logs_stuck

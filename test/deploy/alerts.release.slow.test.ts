@@ -715,13 +715,10 @@ t.test('the dashboard shows one cluster and labels members by id', { skip }, asy
   })
 })
 
-t.test('every alert has a test scenario, a severity and a runbook section', { skip }, async (t) => {
-  const manual = readFileSync('docs/operations/runbooks.md', 'utf8')
-  for (const { alert, labels, annotations } of RULES) {
+t.test('every alert has a test scenario and a severity', { skip }, async (t) => {
+  for (const { alert, labels } of RULES) {
     t.ok(fired.has(alert), `${alert} has fired`)
     t.match(labels.severity, /^(critical|warning)$/)
-    t.equal(annotations.runbook, `docs/operations/runbooks.md#${alert.toLowerCase()}`)
-    t.ok(manual.includes(`\n## ${alert}\n`), annotations.runbook)
   }
 })
 

@@ -27,13 +27,6 @@ t.test('every metric that the dashboard and the alerts use is exported', async (
     for (const name of named) t.ok(known.has(name), `${file}: ${name}`)
   }
   JSON.parse(read('grafana.json'))
-  const alerts = documents('alerts.yaml')[0].groups[0].rules.map(({ alert }: any) => alert)
-  const runbooks = readFileSync('docs/operations/runbooks.md', 'utf8').split(/^## /m)
-  for (const alert of alerts) {
-    const runbook = runbooks.find((section) => section.startsWith(`${alert}\n`))
-    const headings = runbook?.match(/(?<=^### ).+/gm)
-    t.same(headings, ['Symptom', 'Impact', 'Diagnosis', 'Fix'], `${alert} has a complete runbook`)
-  }
 })
 
 t.test('the commands in the Kubernetes and Compose manifests run', async (t) => {

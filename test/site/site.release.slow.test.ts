@@ -23,7 +23,7 @@ const TYPES: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
   '.woff2': 'font/woff2',
 }
-const LONG_PAGES = ['README', 'docs/operations/runbooks', 'docs/reference/configuration']
+const LONG_PAGES = ['README', 'docs/operations/troubleshooting', 'docs/reference/configuration']
 const PAGES = ['', 'docs/guides/requests', 'api/', ...(isFullSize ? LONG_PAGES : []), 'playground']
 const sourceOf = (path: string): string => `${path.replace(/(?<=^|\/)$/, 'index')}.md`
 
