@@ -9,7 +9,7 @@ import { CheckedTransport } from '../../lib/network/transport/internal.js'
 import { splitEndpoint } from '../../lib/base/endpoint.js'
 import { until } from '../support/until.js'
 
-// Tests a rolling upgrade to a later wire protocol version. See docs/reference/compatibility.md.
+// Tests a rolling upgrade to a later wire protocol version. See docs/operations/upgrading.md.
 
 const NOW: WireVersions = { least: 1, most: 1 }
 const NEXT: WireVersions = { least: 1, most: 2 }

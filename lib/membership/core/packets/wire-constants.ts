@@ -1,6 +1,6 @@
 import { hash32String } from '../../../base/hash.js'
 
-/** An inclusive range of wire protocol versions. See docs/reference/compatibility.md. */
+/** An inclusive range of wire protocol versions. See docs/operations/upgrading.md. */
 export interface WireVersions {
   readonly least: number
   readonly most: number
