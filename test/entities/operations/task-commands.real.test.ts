@@ -99,8 +99,7 @@ t.test("the runbook's commands handle an outage, failed tasks and a bad import",
     })
   })
   const { url, tokenFile } = await startAdminServer(t, hosts[0], t.testdir())
-  const runbook = readFileSync('docs/guides/task-operations.md', 'utf8')
-  const section = runbook.split('\n## ').find((one) => one.startsWith('Pause, retry or cancel'))!
+  const [section] = readFileSync('docs/guides/task-operations.md', 'utf8').split('\n## Limit tasks')
   const blocks = [...section.matchAll(/```sh\n(.*?)\n```/gs)].map(([, text]) => text.split('\n'))
   const runNextBlock = async (): Promise<void> => {
     for (const line of blocks.shift()!) {
