@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import pg from 'pg'
 import t from 'tap'
@@ -47,6 +47,12 @@ t.test('a partitioned table', { skip: noPostgres, timeout: 120_000 }, async (t) 
       await t.rejects(restore())
       t.same(await read(), rows)
     }
+  })
+
+  await t.test('is rejected by the backup for plain tables, which would be empty', async (t) => {
+    const plainBackup = runCommands('--file=entities.dump', cwd, { DATABASE_URL: server.url })
+    await t.rejects(plainBackup, /the table is partitioned/)
+    t.equal(existsSync(join(cwd, 'entities.dump')), false)
   })
 
   await t.test('is polled while the partition of another type is locked', async (t) => {
