@@ -43,7 +43,7 @@ export interface EntityDetails {
   /**
    * The received messages whose method has thrown, oldest first. `from` names the sender, `args`
    * are as in `outbox`, and `at` is the time of the error. `discarded` counts further messages,
-   * which gyre 0.8.0 or earlier has discarded at a limit.
+   * which an older release has discarded at a limit.
    */
   readonly dropped?: {
     readonly messages: readonly {
