@@ -1,6 +1,6 @@
 import { ts } from './typescript.js'
 import { type ApiSection, apiSections } from './api-sections.js'
-import { ADAPTER_NAMES, ADVANCED_NAMES, COMMON_NAMES } from './audiences.js'
+import { ADAPTER_NAMES, ADVANCED_NAMES, CITED_NAMES, COMMON_NAMES } from './audiences.js'
 import { spellOutRange } from './doc-comment.js'
 import { blocks, code, codeList, headingLink, listItem, sentence, table } from './markdown.js'
 import { type ApiItem, declaringTypeOf, ENTRY_POINTS, exportsOf, membersOf } from './public-api.js'
@@ -26,6 +26,10 @@ function isCommon({ name }: ApiItem): boolean {
   return COMMON_NAMES.includes(name)
 }
 
+function isAdvanced({ name }: ApiItem): boolean {
+  return ADVANCED_NAMES.includes(name)
+}
+
 function isForAdapters({ name }: ApiItem): boolean {
   return ADAPTER_NAMES.includes(name)
 }
@@ -34,10 +38,10 @@ function hasMembers({ declarations: [first] }: ApiItem): boolean {
   return ts.isClassDeclaration(first) || ts.isInterfaceDeclaration(first)
 }
 
-/** Returns whether a member of `item` is inherited from a type that has its own entry. */
+/** Returns whether a member of `item` is inherited from a type that has its own full entry. */
 function isDescribedByBase(item: ApiItem, member: ApiItem): boolean {
   const base = declaringTypeOf(member)
-  const lists = [COMMON_NAMES, ADVANCED_NAMES, ADAPTER_NAMES]
+  const lists = [COMMON_NAMES, CITED_NAMES, ADAPTER_NAMES]
   return base !== item.name && lists.some((names) => names.includes(base))
 }
 
@@ -59,8 +63,7 @@ export function formatExport(
   item: ApiItem,
   isListed: (member: ApiItem) => boolean = () => true,
 ): string {
-  const mark = ADVANCED_NAMES.includes(item.name) ? '_For advanced use._' : ''
-  const heading = blocks(`### ${item.name}`, mark)
+  const heading = `### ${item.name}`
   if (!hasMembers(item)) return blocks(heading, ...signatures(item), describe(item))
   const listed = membersOf(item).filter((member) => isListed(member))
   const members = listed.filter((member) => !isDescribedByBase(item, member))
@@ -79,6 +82,12 @@ export function formatExport(
     return listItem([signatures(member).join(', '), describe(member)].filter(Boolean).join(' · '))
   })
   return blocks(heading, describe(item), inherited, entries.join('\n'))
+}
+
+/** Formats a name as the first sentence of its comment. The heading lets other pages link to the name. */
+function formatAdvanced({ name, comment }: ApiItem): string {
+  const [summary] = comment.text.split(/(?<=\.)\s+(?=[A-Z`])|:?\n\n|:\n(?=- )/)
+  return blocks(`### ${name}`, `_For advanced use._ ${sentence(summary)}`)
 }
 
 /** Lists each section with its common names. The table doubles as the table of contents. */
@@ -121,13 +130,19 @@ entry point. Option types such as \`ClusterOptions\` are described in [Configura
 after "Errors:" are described in [Errors](errors.md). Your editor also shows an example for each main method.`,
     `For \`gyre/sim\`, see the [Simulator API](simulator-api.md).`,
     `Most applications start with \`joinCluster\` and either \`entities\` or \`cluster.ring\`, and need only some of the names in
-this table. The other names on this page are marked "For advanced use", and are equally stable. The names for
+this table. The names that are marked "For advanced use" are equally stable, and your editor shows their details. The names for
 adapters, custom stores and transports are in the [API for adapter authors](adapter-api.md).`,
     overview(sections),
     ...sections.map(({ title, introduction, items }) => {
       const current = items.filter((item) => !isForAdapters(item))
-      const commonFirst = current.toSorted((a, b) => Number(isCommon(b)) - Number(isCommon(a)))
-      return blocks(`## ${title}`, introduction, ...commonFirst.map((item) => formatExport(item)))
+      const detailed = current.filter((item) => !isAdvanced(item))
+      const commonFirst = detailed.toSorted((a, b) => Number(isCommon(b)) - Number(isCommon(a)))
+      return blocks(
+        `## ${title}`,
+        introduction,
+        ...commonFirst.map((item) => formatExport(item)),
+        ...current.filter(isAdvanced).map(formatAdvanced),
+      )
     }),
   )
 }

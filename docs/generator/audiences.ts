@@ -25,18 +25,27 @@ export const COMMON_NAMES: readonly string[] = words(`
   TypedRequest
 `)
 
-/** The names for features that few applications use, for raw bytes, and for the status. */
+/** The less common names on whose details another page relies, such as the JSON of the admin API. */
+export const CITED_NAMES: readonly string[] = words(`
+  ClusterKeys Codec OrderedSender Confidence Invalidation hashKey
+  EntityDetails EntityError EntityMessage EntityRepair EntityTaskDetails ListedTask TaskLimit
+`)
+
+/**
+ * The names for features that few applications use, for raw bytes, and for the status. Each of them
+ * gets one line, because editors show the rest.
+ */
 export const ADVANCED_NAMES: readonly string[] = words(`
-  HedgedRequest Handler Message OrderedSender Codec json ClusterKeys newIdentity
+  HedgedRequest Handler Message json newIdentity
   exportEntities importEntities EntityCodec ExportResult ImportResult adoptEntities AdoptionResult
-  EntityDetails EntityError EntityMessage EntityRepair EntityRepairResult EntityTaskDetails
-  EntityTasks ListedTask TaskChangeResult TaskSelector TaskLimit TaskRule TaskRules TaskRuleOperations
+  EntityRepairResult
+  EntityTasks TaskChangeResult TaskSelector TaskRule TaskRules TaskRuleOperations
   objectGuard tokenKeyOf Evaluate ObjectGuard QueryWithin
   postgresLeases PostgresLeases Query redisLeases
   openSwarm HyperswarmAdapter
-  diff hashKey keyOfHash Assignment Ranking Ring
+  diff keyOfHash Assignment Ranking Ring
   Agreement Answer ClusterMetrics ClusterStats ClusterStatus ClusterView
-  Confidence Conflict Endpoint Explanation HistogramView Invalidation LogFields LogLevel MemberStatus
+  Conflict Endpoint Explanation HistogramView LogFields LogLevel MemberStatus
   MessageKind Move NetworkAllowlist NetworkFault NoteName OwnersOnly OwnTraitsChange Phase
   Plan PlannedChange ProfileName Reached Readiness RingChange RingMember RingMoves RingShare RingStatus
   States StatusAnswer Trouble TrustedKeys

@@ -1,6 +1,11 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
-import { ADAPTER_NAMES, ADVANCED_NAMES, COMMON_NAMES } from '../../docs/generator/audiences.js'
+import {
+  ADAPTER_NAMES,
+  ADVANCED_NAMES,
+  CITED_NAMES,
+  COMMON_NAMES,
+} from '../../docs/generator/audiences.js'
 import { formatValue } from '../../docs/generator/configuration-page.js'
 import { OPTION_GROUPS } from '../../docs/generator/option-groups.js'
 import { generatePages } from '../../docs/generator/pages.js'
@@ -100,11 +105,15 @@ t.test('every export of gyre/sim is on the simulator API page', async (t) => {
 t.test('every name on the API pages is classified by its audience', async (t) => {
   const names = findAll(page('api'), /^### (\w+)$/gm)
   const hint = 'docs/generator/audiences.ts lists each name exactly once'
-  t.same([...COMMON_NAMES, ...ADVANCED_NAMES].toSorted(), names.toSorted(), hint)
+  t.same([...COMMON_NAMES, ...CITED_NAMES, ...ADVANCED_NAMES].toSorted(), names.toSorted(), hint)
   const forAdapters = findAll(page('adapter-api'), /^### (\w+)$/gm)
   t.same(ADAPTER_NAMES.toSorted(), forAdapters.toSorted(), hint)
-  const marked = findAll(page('api'), /^### (\w+)\n\n_For advanced use\._$/gm)
-  t.same(differences(ADVANCED_NAMES, marked), [], 'exactly the advanced names are marked')
+  const marked = findAll(page('api'), /^### (\w+)\n\n_For advanced use\._ [^.\s]/gm)
+  t.same(
+    differences(ADVANCED_NAMES, marked),
+    [],
+    'exactly the advanced names are marked and summarised',
+  )
 })
 
 t.test('every method and event of the main classes is described on the API page', async (t) => {
