@@ -37,7 +37,7 @@ export function simulatorApiPage(): string {
     '# Simulator API',
     `This page lists the names from \`gyre/sim\` with which you [test your service](../guides/simulator.md). The options
 of \`simulate\` are described in [Configuration](configuration.md). The last section lists the names that build and run
-[scenarios](../guides/simulator.md#scenario-files).`,
+[scenarios](../guides/simulator-scenarios.md#scenario-files).`,
     SECTIONS.map(([title]) => `- ${headingLink(title)}`).join('\n'),
     ...SECTIONS.map(([title, names]) => {
       const items = names.split(' ').map((name) => exportNamed('gyre/sim', name))

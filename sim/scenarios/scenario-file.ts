@@ -23,7 +23,7 @@ const refuse = (message: string): never => {
 }
 
 /**
- * Parses a scenario in the YAML format described in docs/guides/simulator.md.
+ * Parses a scenario in the YAML format described in docs/guides/simulator-scenarios.md.
  *
  * @param file The file name, which is used in error messages and as the default name of the
  * scenario.

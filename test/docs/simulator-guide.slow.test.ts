@@ -3,8 +3,8 @@ import { project, run } from '../package/consumers/project.js'
 import { BLOCKS, printed } from './blocks.js'
 import { CART_FILES, GUIDE, REPAIRED_CART } from './simulator-cart.js'
 
-t.test('the programs of the simulator guide pass without a warning', async (t) => {
-  const files = BLOCKS.filter(({ where }) => where.includes('guides/simulator.md')).map(
+t.test('the programs of the simulator guides pass without a warning', async (t) => {
+  const files = BLOCKS.filter(({ where }) => where.includes('guides/simulator')).map(
     ({ savedAs, code }, at) => [savedAs ?? `block-${at}.js`, code],
   )
   const tests = files

@@ -94,8 +94,8 @@ t.test('every code block runs on four simulated members', async (t) => {
     if (where.includes('/job-recipes.md')) continue
     // test/docs/entity-queries.real.test.ts runs the recipes of this page on PostgreSQL.
     if (where.includes('/entity-queries.md')) continue
-    // test/docs/simulator-guide.slow.test.ts runs the files of this page together.
-    if (where.includes('guides/simulator.md')) continue
+    // test/docs/simulator-guide.slow.test.ts runs the files of these pages together.
+    if (where.includes('guides/simulator')) continue
     // test/docs/deploy-changes.slow.test.ts deploys the code of this page.
     if (where.includes('/deploy-changes.md')) continue
     // test/docs/error-listeners.release.real.test.ts runs the blocks that listen for the errors of the process.

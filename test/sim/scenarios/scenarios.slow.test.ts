@@ -56,9 +56,9 @@ t.test('the shipped scenarios pass their checks and stay within their limits', a
   }
 })
 
-t.test('the example scenario in docs/guides/simulator.md passes', async (t) => {
+t.test('the example scenario in docs/guides/simulator-scenarios.md passes', async (t) => {
   const [, yaml] =
-    /```yaml\n([^]*?)```/.exec(readFileSync('docs/guides/simulator.md', 'utf8')) ?? []
+    /```yaml\n([^]*?)```/.exec(readFileSync('docs/guides/simulator-scenarios.md', 'utf8')) ?? []
   const example = readScenario(yaml, 'example.yaml')
   for (let seed = 1; seed <= rounds(3); seed++) {
     const plan = planOf(example, seed)
