@@ -43,4 +43,5 @@ export function adaptConsole(logger: Logger): Logger {
   }
 }
 
+/** The severity of a log entry: `debug`, `info`, `warn` or `error`. */
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'

@@ -21,6 +21,8 @@ export const NOTES = [
   'came back',
   'left',
 ] as const
+
+/** The name of a protocol event that a member has recorded about a peer. */
 export type NoteName = (typeof NOTES)[number]
 
 /** The numeric event codes, which are indexes into `NOTES`. */
