@@ -29,6 +29,7 @@ export const COMMON_NAMES: readonly string[] = words(`
 export const CITED_NAMES: readonly string[] = words(`
   ClusterKeys Codec OrderedSender Confidence Invalidation hashKey
   EntityDetails EntityError EntityMessage EntityRepair EntityTaskDetails ListedTask TaskLimit
+  TaskChangeResult TaskRule TaskRules
 `)
 
 /**
@@ -39,7 +40,7 @@ export const ADVANCED_NAMES: readonly string[] = words(`
   HedgedRequest Handler Message json newIdentity
   exportEntities importEntities EntityCodec ExportResult ImportResult adoptEntities AdoptionResult
   EntityRepairResult
-  EntityTasks TaskChangeResult TaskSelector TaskRule TaskRules TaskRuleOperations
+  EntityTasks TaskSelector TaskRuleOperations
   objectGuard tokenKeyOf Evaluate ObjectGuard QueryWithin
   postgresLeases PostgresLeases Query redisLeases
   openSwarm HyperswarmAdapter
