@@ -4,6 +4,10 @@ import { ReplyReserve } from './reply-reserve.js'
 
 /** The time for which calls may start before the sockets are read again. It is below that of `TcpStream`. */
 const SLICE_MS = 4
+/** A slice grows with the time that other work has taken since the previous turn, as in `TcpStream`. */
+const SHARE_OF_OTHER_WORK = 0.25
+/** Each waiting lane adds a slice to a turn, up to this time, so that a busy event loop starves no caller. */
+const MAX_TURN_MS = 100
 /** The number of starts that a turn plans in addition to twice the expected number. */
 const SPARE_STEPS = 16
 /** The interval at which all waiting calls are tested, so that a refusal arrives before the deadline. */
@@ -39,7 +43,7 @@ interface WaitingCall {
  * in its socket instead would start with its whole timeout, and ahead of its own cancellation, so an
  * overloaded member would work only for callers that have given up.
  *
- *     read the sockets ─► start calls for 4 ms ─► read the sockets ─► …
+ *     read the sockets ─► start calls for one turn ─► read the sockets ─► …
  *
  * The lanes take turns, so that one caller cannot starve the others. Each start has a `soon` callback of
  * its own, so the time that a handler spends in its promises counts too.
@@ -51,6 +55,7 @@ export class CallBacklog {
   private readonly lanes = new Map<Lane, Set<WaitingCall>>()
   private readonly reserve = new ReplyReserve()
   private sliceEndsAt = -Infinity
+  private turnEndedAt = 0
   private sweepAt = -Infinity
   /** Whether the end of a turn is pending. If it still is after a slice, the sockets have not been read. */
   private isTurnPending = false
@@ -105,6 +110,7 @@ export class CallBacklog {
   private continue(pace: number): void {
     this.isTurnPending = this.lanes.size > 0
     if (!this.isTurnPending) return
+    this.turnEndedAt = this.runtime.now()
     // The calls that have arrived during a stall are followed by their cancellations.
     if (pace === 0 || this.isStalled()) this.runtime.after(HOLD_MS, () => this.planTurn(pace))
     else this.planTurn(pace)
@@ -122,7 +128,8 @@ export class CallBacklog {
 
   private readonly startTurn = (): void => {
     const now = this.runtime.now()
-    this.sliceEndsAt = now + SLICE_MS
+    const sliceMs = Math.max(SLICE_MS, SHARE_OF_OTHER_WORK * (now - this.turnEndedAt))
+    this.sliceEndsAt = now + Math.min(this.lanes.size * sliceMs, MAX_TURN_MS)
     this.startedInTurn = 0
     if (now < this.sweepAt) return
     this.sweepAt = now + SWEEP_MS

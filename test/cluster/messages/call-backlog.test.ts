@@ -69,6 +69,21 @@ t.test(
   },
 )
 
+t.test('a turn grows with the waiting lanes and with other work, up to a limit', async (t) => {
+  for (const [lanes, otherMs, expectedMs] of [
+    [8, 0, 32],
+    [2, 80, 40],
+    [100, 0, 100],
+  ]) {
+    const { loop, call, turn } = rig()
+    for (const index of range(1_000)) call(index, 1, { lane: `${index % lanes}` })
+    await turn()
+    const before = (loop.now += otherMs)
+    await turn()
+    t.equal(loop.now - before, expectedMs)
+  }
+})
+
 t.test('the excess of a burst is refused before its deadline', async (t) => {
   const { loop, call, drain } = rig()
   for (const index of range(1_000)) call(index, 10)
