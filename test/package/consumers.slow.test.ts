@@ -75,6 +75,7 @@ t.test('the package is small and passes publint and attw', async (t) => {
 })
 
 const BUILT_IN_STORE = 'lib/entities/stores/built-in-store.ts'
+const TLS_SETTINGS = 'lib/network/transport/pre-shared-key-tls.ts'
 
 t.test('extensions without access to the internals use only the published types', async (t) => {
   const dir = t.testdir()
@@ -103,6 +104,12 @@ declare module '../entity-store.js' {
   interface KeyPage { continuity?: unknown }
   interface EntityStore { builtInOpen?: EntityStore['open'] | undefined }
 }`,
+  )
+  // The peer port shares its TLS settings with the connections between members.
+  cpSync(TLS_SETTINGS, join(dir, TLS_SETTINGS))
+  writeFileSync(
+    join(dir, 'lib/network/transport/internal.ts'),
+    "export * from './pre-shared-key-tls.js'",
   )
   // The database seeds tell a member its own address, and whether their list may be incomplete.
   writeFileSync(

@@ -2,12 +2,12 @@ import type { IncomingMessage, Server } from 'node:http'
 import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { ClusterRing } from '../../index.js'
+import { supportsPreSharedKeys } from '../../network/transport/internal.js'
 import {
   type Encryption,
   type PeerPortKeys,
   HANDSHAKE_MS,
   createTlsAcceptor,
-  supportsPreSharedKeys,
   tlsKeysOf,
 } from './peer-tls.js'
 import { acceptTunnels } from './tunnels.js'

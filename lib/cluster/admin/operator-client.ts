@@ -136,7 +136,8 @@ export async function outside(
   const bound = await bindUdp(bind)
   if (keys.length === 0) return bound
   const keyring = new Keyring(keys.map((key) => parseKey(key)))
-  return new EncryptedTransport({ inner: bound, keyring, runtime: systemRuntime, cluster })
+  const runtime = systemRuntime
+  return new EncryptedTransport({ inner: bound, keyring, runtime, cluster, allowsRecords: true })
 }
 
 /**

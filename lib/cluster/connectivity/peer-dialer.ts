@@ -471,6 +471,7 @@ export class PeerDialer {
   private async connectViaRelay(relay: string, id: string): Promise<Stream> {
     const stream = await this.connectDirect(relay, this.timeoutFor(relay, HOP_TIMEOUT_MS))
     const [from, target] = [Buffer.from(this.deps.id), Buffer.from(id)]
+    stream.offerTls?.()
     stream.send(encodeStream({ relayOpen: { label: this.deps.label >>> 0, from, target } }))
     const bytes = await this.receive(
       stream,

@@ -197,6 +197,10 @@ export class RelayServer {
           .spend('serve', to, () => racePaths(runtime, this.hopsTo(to)))
           ?.catch(() => undefined))
       const said = refusal || (far ? '' : `${to} cannot be reached`)
+      if (far) {
+        stream.acceptTls?.()
+        far.offerTls?.()
+      }
       stream.send(encodeStream({ relayOpened: { refusal: said } }))
       if (far) await Promise.all([this.pipe(stream, far), this.pipe(far, stream)])
     } finally {

@@ -141,6 +141,14 @@ class ExchangeConnection implements Connection {
     return this.stream.isFinished === true
   }
 
+  offerTls(): void {
+    this.stream.offerTls?.()
+  }
+
+  acceptTls(): void {
+    this.stream.acceptTls?.()
+  }
+
   send(message: StreamMessage): void {
     this.stream.send(encodeStream(message))
   }

@@ -347,6 +347,7 @@ export class ChannelPool {
     const silence = this.deps.silenceOf?.(id) ?? NEVER_BLOCKED
     let handshakeMs = 0
     const stream = await dialer.connect(id, async (opened) => {
+      opened.offerTls?.()
       opened.send(encodeStream({ channelOpen }))
       this.handshakes.set(opened, id)
       const sentAt = runtime.now()

@@ -16,6 +16,10 @@ export interface Connection {
   close(): void
   /** True if the peer closed the connection cleanly (FIN) instead of resetting it. */
   readonly isFinished?: boolean
+  /** Call before the first message, so that the messages after its response have forward secrecy. */
+  offerTls?(): void
+  /** Call before the first response, unless that response ends the conversation. */
+  acceptTls?(): void
 }
 
 /**

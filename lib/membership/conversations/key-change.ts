@@ -18,7 +18,7 @@ const ROTATION_TIMEOUT_MS = 120_000
 /**
  * A no-op message that precedes every key change. An attacker who has recorded a connection can
  * replay only the first message of that connection, so the actual key change is sent as the second
- * message.
+ * message. By then the connection can use TLS, so that the old key does not reveal the new key.
  */
 const HELLO: KeyChange = { op: 'hello', key: NO_BYTES, id: '', force: false, target: NO_BYTES }
 
@@ -46,6 +46,7 @@ export class KeyChangeInitiator implements Initiator {
   }
 
   begin(_now: number, connection: Connection): void {
+    connection.offerTls?.()
     connection.send({ keyChange: { ...HELLO, target: this.change.target } })
   }
 
@@ -105,6 +106,7 @@ export class KeyChangeResponder implements Conversation {
       return this.changeKeys(request, end)
     }
     this.greeted = true
+    connection.acceptTls?.()
     connection.send({ keyDone: { refusal: '' } })
   }
 

@@ -1,5 +1,5 @@
 import { invariant } from '../../base/invariant.js'
-import { joinMessages, splitMessages } from '../transport/internal.js'
+import { joinMessages, splitMessages, withOwnMemory } from '../transport/internal.js'
 import { TAG_BYTES, decrypt, deriveKey, encrypt, nonceOf } from './aes-gcm.js'
 import type { Key, Keyring } from './keyring.js'
 
@@ -39,16 +39,6 @@ export function isPlaintext(frame: Uint8Array): boolean {
 }
 
 /**
- * Gives a message its own memory. A handler that stores a body would otherwise retain the whole record,
- * and a handler that transfers a body to a worker thread would detach the other messages.
- */
-function copyOf(message: Uint8Array): Buffer {
-  const copy = Buffer.allocUnsafeSlow(message.length)
-  copy.set(message)
-  return copy
-}
-
-/**
  * Encrypts and decrypts the frames of one connection. The initiator's first message uses a key
  * derived from the initiator's salt. The response and all later frames use keys derived from both
  * sides' salts, so they cannot be replayed on another connection. The nonce is the frame's number in
@@ -64,6 +54,8 @@ export class ConnectionCipher {
   private key: Key | undefined
   /** The keys of all frames but the first. Deriving a key costs more than encrypting a frame. */
   private sessionKeys: Readonly<Record<'initiator' | 'responder', Buffer>> | undefined
+  /** Derives a key from both salts, so that the key belongs to this connection. */
+  private deriveSessionKey: ((purpose: string) => Buffer) | undefined
   private readonly deps: ConnectionCipherDeps
   private readonly offersRecords: boolean
 
@@ -82,6 +74,12 @@ export class ConnectionCipher {
   get hasRecords(): boolean {
     if (!this.offersRecords || this.received === 0) return false
     return this.theirSalt?.subarray(MARK_OFFSET).equals(RECORDS_MARK) === true
+  }
+
+  /** Returns the pre-shared key for TLS. Both sides must have sent their first frame. */
+  tlsKey(): Buffer {
+    DEV: invariant(this.deriveSessionKey !== undefined, 'both salts to be known')
+    return this.deriveSessionKey('stream tls')
   }
 
   /**
@@ -117,7 +115,7 @@ export class ConnectionCipher {
     const plaintext = decrypt(params, head.length, frame)
     if (plaintext === undefined) return undefined
     this.received++
-    return frame[0] === RECORD ? splitMessages(plaintext)?.map(copyOf) : [plaintext]
+    return frame[0] === RECORD ? splitMessages(plaintext)?.map(withOwnMemory) : [plaintext]
   }
 
   private isExpected(frame: Uint8Array): boolean {
@@ -144,10 +142,8 @@ export class ConnectionCipher {
     if (responderSalt === undefined) return undefined
     if (this.sessionKeys === undefined) {
       const salts = Buffer.concat([initiatorSalt, responderSalt])
-      this.sessionKeys = {
-        initiator: deriveKey(key.bytes, salts, 'stream on'),
-        responder: deriveKey(key.bytes, salts, 'stream answer'),
-      }
+      const derive = (this.deriveSessionKey = (purpose) => deriveKey(key.bytes, salts, purpose))
+      this.sessionKeys = { initiator: derive('stream on'), responder: derive('stream answer') }
     }
     return fromInitiator ? this.sessionKeys.initiator : this.sessionKeys.responder
   }

@@ -1,9 +1,28 @@
 import { invariant } from '../../base/invariant.js'
 import type { Stream } from '../transport/index.js'
+import { supportsPreSharedKeys } from '../transport/internal.js'
 import { ConnectionCipher, type ConnectionCipherDeps, isPlaintext } from './connection-cipher.js'
 import type { DropReason } from './datagram-cipher.js'
 
 type Consume = Parameters<Stream['receive']>[1]
+
+/**
+ * Precedes the message that offers TLS, and the response that accepts it. These bytes encode protobuf
+ * field 100, so a member that cannot use TLS skips them.
+ */
+const TLS_MARK = Buffer.of(0xa0, 0x06, 0x01)
+
+/**
+ * The step of the negotiation of TLS. A connection without an offer is always `settled`.
+ *
+ *     client    settled ──offerTls──► offering ──send──► offered ──response, handshake──► settled
+ *     server    settled ──an offer──► deciding ──acceptTls──► accepting ──send──► settled
+ */
+type Negotiation = 'settled' | 'offering' | 'offered' | 'deciding' | 'accepting'
+
+function hasTlsMark(message: Uint8Array): boolean {
+  return TLS_MARK.equals(message.subarray(0, TLS_MARK.length))
+}
 
 /** Callbacks for falling back to plaintext with a peer that has no keys. */
 export interface PlaintextFallback {
@@ -38,7 +57,8 @@ export interface EncryptedStreamDeps extends ConnectionCipherDeps {
  *
  * Each message costs a cipher object, which takes longer than the rest of a small request. If both
  * sides support records, this class therefore hands its cipher to the inner stream after the peer's
- * first frame, and that stream encrypts each write once.
+ * first frame, and that stream encrypts each write once. After an accepted offer, that stream replaces
+ * the cipher with TLS.
  *
  * If a plaintext fallback is configured and the peer responds that it has no keys, the initiator
  * opens a new connection and resends its messages in plaintext.
@@ -56,7 +76,10 @@ export class EncryptedStream implements Stream {
    */
   private unanswered: Uint8Array[] = []
   isClear = false
+  /** The messages that wait for the peer's salt, or for the response to an offer of TLS. */
   private readonly waiting: Uint8Array[] = []
+  private readonly supportsTls: boolean
+  private negotiation: Negotiation = 'settled'
 
   /**
    * `keyId` selects the key for an outbound connection. It is undefined for an inbound connection,
@@ -67,6 +90,15 @@ export class EncryptedStream implements Stream {
     this.inner = deps.inner
     const offersRecords = deps.allowsRecords === true && deps.inner.useCipher !== undefined
     this.cipher = new ConnectionCipher(deps, keyId, offersRecords)
+    this.supportsTls = offersRecords && deps.inner.useTls !== undefined && supportsPreSharedKeys()
+  }
+
+  offerTls(): void {
+    if (this.supportsTls && this.cipher.sent === 0 && !this.isClear) this.negotiation = 'offering'
+  }
+
+  acceptTls(): void {
+    if (this.negotiation === 'deciding') this.negotiation = 'accepting'
   }
 
   /**
@@ -74,18 +106,60 @@ export class EncryptedStream implements Stream {
    * because their key depends on the responder's salt.
    */
   send(message: Uint8Array, isLast?: boolean): void {
+    const { cipher, negotiation } = this
+    if (this.isClear) return this.inner.send(message, isLast)
+    if (this.deps.fallback?.reconnect && cipher.received === 0) this.unanswered.push(message)
+    if (negotiation === 'offered') return void this.waiting.push(message)
+    this.negotiation = negotiation === 'offering' ? 'offered' : 'settled'
+    if (negotiation === 'settled' || negotiation === 'deciding')
+      return this.sendFrame(message, isLast)
+    this.sendFrame(Buffer.concat([TLS_MARK, message]), true)
+    if (negotiation === 'accepting') void this.startTls(false)
+  }
+
+  private sendFrame(message: Uint8Array, isLast: boolean | undefined): void {
     const { cipher, inner } = this
-    if (this.isClear) return inner.send(message, isLast)
     // The responder's first frame carries its salt, and cannot be a record.
     if (this.isDelegated) return inner.send(message, isLast || cipher.sent === 0)
-    if (this.deps.fallback?.reconnect && cipher.received === 0) this.unanswered.push(message)
     const frame = cipher.encrypt([message])
     if (frame === undefined) this.waiting.push(message)
     else inner.send(frame, isLast)
   }
 
+  private sendWaiting(): void {
+    for (const message of this.waiting.splice(0)) this.send(message)
+  }
+
   receive(timeoutMs: number, consume?: Consume): Promise<Uint8Array | undefined> {
+    const { negotiation } = this
+    if (negotiation === 'offering' || negotiation === 'offered')
+      return this.receiveResponseToOffer(timeoutMs)
     return this.isDelegated ? this.inner.receive(timeoutMs, consume) : this.receiveFrame(timeoutMs)
+  }
+
+  /**
+   * Withholds an accepting response until the TLS handshake has succeeded, so that the caller treats a
+   * failed handshake like any connection that did not open.
+   */
+  private async receiveResponseToOffer(timeoutMs: number): Promise<Uint8Array | undefined> {
+    let message = await (this.isDelegated
+      ? this.inner.receive(timeoutMs)
+      : this.receiveFrame(timeoutMs))
+    // A plaintext frame is not authenticated, so it cannot decline the offer.
+    if (message === undefined || this.cipher.received === 0) return message
+    if (this.isDelegated && hasTlsMark(message)) {
+      if (!(await this.startTls(true, timeoutMs))) return undefined
+      message = message.subarray(TLS_MARK.length)
+    }
+    this.negotiation = 'settled'
+    this.sendWaiting()
+    return message
+  }
+
+  private async startTls(isClient: boolean, timeoutMs: number = Infinity): Promise<boolean> {
+    const onInvalid = (): void => this.deps.onDropped('key')
+    const options = { psk: this.cipher.tlsKey(), isClient, timeoutMs, onInvalid }
+    return (await this.inner.useTls?.(options)) === true
   }
 
   receiveBuffered(): Uint8Array | undefined {
@@ -116,19 +190,17 @@ export class EncryptedStream implements Stream {
       if (!cipher.isInitiator && isFirst)
         inner.send(refusal(isPlaintext(frame) ? UNSEALED : UNKNOWN_KEY))
     } else if (isFirst && this.isReplay()) onDropped('replay')
-    else {
-      if (isFirst) this.finishHandshake()
-      return message
-    }
+    else return isFirst ? this.finishHandshake(message) : message
     inner.close()
     return undefined
   }
 
   /**
    * Runs when the peer's first frame has been authenticated. No other read is in flight then, so
-   * every frame is decrypted by exactly one of the two streams.
+   * every frame is decrypted by exactly one of the two streams. Returns the frame's message without an
+   * offer of TLS.
    */
-  private finishHandshake(): void {
+  private finishHandshake(first: Uint8Array): Uint8Array {
     const { cipher, deps } = this
     deps.fallback?.onPeerKnown?.(true)
     this.unanswered = []
@@ -143,7 +215,11 @@ export class EncryptedStream implements Stream {
         decrypt: (frame) => cipher.decrypt(frame) ?? void deps.onDropped('key'),
       })
     }
-    for (const message of this.waiting.splice(0)) this.send(message)
+    const mayAccept = this.supportsTls && this.isDelegated && this.negotiation === 'settled'
+    const isOffer = mayAccept && hasTlsMark(first)
+    if (isOffer) this.negotiation = 'deciding'
+    this.sendWaiting()
+    return isOffer ? first.subarray(TLS_MARK.length) : first
   }
 
   private async retryInPlaintext(

@@ -53,6 +53,17 @@ export function splitMessages(all: Buffer): Uint8Array[] | undefined {
 }
 
 /**
+ * Copies a message that shares its memory with others. A handler that stores a body would otherwise
+ * retain them all, and a handler that transfers a body to a worker thread would detach them.
+ */
+export function withOwnMemory(message: Uint8Array): Uint8Array {
+  if (message.buffer.byteLength <= LENGTH_PREFIX_BYTES + message.length) return message
+  const copy = Buffer.allocUnsafeSlow(message.length)
+  copy.set(message)
+  return copy
+}
+
+/**
  * Splits a byte stream into length-prefixed messages. Chunks are concatenated only when a message
  * is complete, so a peer cannot cause a large allocation merely by announcing a large message.
  */
@@ -67,6 +78,11 @@ export class FrameReader {
 
   constructor(firstMessageBytesMax: number = MAX_MESSAGE_BYTES) {
     this.maxBytes = firstMessageBytesMax
+  }
+
+  /** @internal */
+  get isEmpty(): boolean {
+    return this.bufferedBytes === 0
   }
 
   /** Appends a chunk of received bytes. */

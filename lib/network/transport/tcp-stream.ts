@@ -3,9 +3,18 @@ import { performance } from 'node:perf_hooks'
 import { clearTimeout, setImmediate, setTimeout } from 'node:timers'
 import type { OnReadOpts, Socket } from 'node:net'
 import { isLoopback } from '../../base/endpoint.js'
-import { FrameReader, LENGTH_PREFIX_BYTES, frame, joinMessages, lengthPrefix } from './frames.js'
+import { userContext } from '../../base/user-context.js'
+import {
+  FrameReader,
+  LENGTH_PREFIX_BYTES,
+  frame,
+  joinMessages,
+  lengthPrefix,
+  withOwnMemory,
+} from './frames.js'
+import { startTlsClient, startTlsServer } from './pre-shared-key-tls.js'
 import { ReceiveQueue } from './receive-queue.js'
-import type { Stream, WriteCipher } from './transport.js'
+import type { Stream, TlsOptions, WriteCipher } from './transport.js'
 
 /**
  * How long to wait for the peer to close its side of the connection after the last write has been
@@ -87,7 +96,9 @@ function resetsOnExit(socket: Socket): boolean {
 
 /** Implements `Stream` over a TCP connection, using length-prefixed messages. */
 export class TcpStream implements Stream {
-  private readonly socket: Socket
+  /** The TCP socket, or the TLS socket that has taken it over. */
+  private socket: Socket
+  private isTls = false
   private readonly reader: FrameReader
   private readonly arrivals = new ReceiveQueue()
   private cipher: WriteCipher | undefined
@@ -96,6 +107,7 @@ export class TcpStream implements Stream {
   private closed = false
   /** Whether an invalid frame has arrived, after which the peer's FIN proves nothing. */
   private isDamaged = false
+  private isResetClean: boolean
   /** The messages waiting for the next write, and their total size including length prefixes. */
   private batch: Uint8Array[] = []
   private batchBytes = 0
@@ -123,10 +135,14 @@ export class TcpStream implements Stream {
     this.reader = new FrameReader(firstMessageBytesMax)
     this.socket = socket
     // A socket reveals the peer's address only while it is connected.
-    let isResetClean = resetsOnExit(socket)
-    socket.once('connect', () => (isResetClean = resetsOnExit(socket)))
+    this.isResetClean = resetsOnExit(socket)
+    socket.once('connect', () => (this.isResetClean = resetsOnExit(socket)))
     socket.setNoDelay(true)
     socket.setKeepAlive(true, KEEP_ALIVE_MS)
+    this.listen(socket)
+  }
+
+  private listen(socket: Socket): void {
     socket.on('data', (piece) => {
       this.onData(piece)
       // Node.js 24 then omits the callback that it schedules after every read to make this call.
@@ -140,7 +156,7 @@ export class TcpStream implements Stream {
     // Treat a socket error as the end of the connection. A pending `receive` resolves to undefined,
     // because callers do not need the specific error.
     socket.on('error', ({ code }: NodeJS.ErrnoException) => {
-      this.isFinished ||= isResetClean && code === 'ECONNRESET' && !this.isDamaged
+      this.isFinished ||= this.isResetClean && code === 'ECONNRESET' && !this.isDamaged
       this.arrivals.end()
     })
   }
@@ -193,6 +209,40 @@ export class TcpStream implements Stream {
       if (messages === undefined) return this.rejectFrame()
       for (const message of messages) arrivals.put(message)
     }
+  }
+
+  useTls({ psk, isClient, timeoutMs, onInvalid }: TlsOptions): Promise<boolean> {
+    const { socket, reader, arrivals } = this
+    this.write()
+    // The peer waits for the handshake, so someone else has inserted any unread bytes.
+    if (arrivals.size > 0 || !reader.isEmpty || socket.readableLength > 0) this.rejectFrame()
+    if (this.closed || !socket.writable) return Promise.resolve(false)
+    return new Promise((resolve) => {
+      const timer = timeoutMs === Infinity ? undefined : setTimeout(() => this.destroy(), timeoutMs)
+      const finish = (isSecure: boolean): void => {
+        clearTimeout(timer)
+        resolve(isSecure)
+      }
+      const onSecure = (): void => finish(true)
+      // Nothing that has bypassed TLS may be read as a message.
+      socket.removeAllListeners('data')
+      this.socket = userContext.leave(() =>
+        isClient
+          ? startTlsClient(socket, { identity: 'gyre', psk }, onSecure)
+          : startTlsServer(socket, psk, onSecure),
+      )
+      this.isTls = true
+      this.cipher = undefined
+      this.listen(this.socket)
+      this.socket.once('close', () => finish(false))
+      this.socket.on('error', ({ code = '', message }: NodeJS.ErrnoException) => {
+        // A write that waits for the handshake reports the handshake's failure as EPROTO.
+        if (this.isDamaged || !/^(ERR_SSL_|EPROTO$)/.test(code)) return
+        // An alert means that the peer has received the invalid bytes.
+        if (!message.includes(' alert ')) onInvalid()
+        this.rejectFrame()
+      })
+    })
   }
 
   private write(): void {
@@ -348,7 +398,10 @@ export class TcpStream implements Stream {
   /** Returns undefined if more bytes are needed, and null if the next frame is invalid. */
   private nextMessage(): Uint8Array | undefined | null {
     const { cipher, reader } = this
-    if (cipher === undefined) return reader.next()
+    if (cipher === undefined) {
+      const next = reader.next()
+      return next && this.isTls ? withOwnMemory(next) : next
+    }
     if (this.decrypted.length === 0) {
       const next = reader.next()
       if (!next) return next

@@ -137,6 +137,16 @@ export interface WriteCipher {
   decrypt(frame: Uint8Array): Uint8Array[] | undefined
 }
 
+/** @internal One end of a TLS handshake on an open connection. */
+export interface TlsOptions {
+  readonly psk: Buffer
+  readonly isClient: boolean
+  /** The limit for the handshake, or Infinity if the caller closes a silent connection itself. */
+  readonly timeoutMs: number
+  /** Called if the peer's handshake or one of its records is not authentic. */
+  readonly onInvalid: () => void
+}
+
 /**
  * A connection between two members that delivers messages of up to 16 MiB reliably and in order.
  */
@@ -181,6 +191,21 @@ export interface Stream {
    * read may be in flight.
    */
   useCipher?(cipher: WriteCipher): void
+  /**
+   * @internal Replaces the cipher with TLS. The peer must have no further frames in flight, and the
+   * client must not send until this method has resolved with true.
+   */
+  useTls?(options: TlsOptions): Promise<boolean>
+  /**
+   * @internal Makes the first message offer TLS, which the connection uses after the response if the peer
+   * accepts. Does nothing if a message has been sent already.
+   */
+  offerTls?(): void
+  /**
+   * @internal Makes the response to the peer's first message accept TLS, if the peer has offered it. A
+   * refusal must not do so, because the peer reads an accepting response only after the handshake.
+   */
+  acceptTls?(): void
   /** The peer's IP address, if the transport knows it. */
   readonly peerIp?: string | undefined
   /**

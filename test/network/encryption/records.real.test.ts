@@ -1,69 +1,13 @@
 import { randomBytes } from 'node:crypto'
-import { once } from 'node:events'
-import { type AddressInfo, type Socket, connect, createServer } from 'node:net'
 import t, { type Test } from 'tap'
-import { parseEndpoint, splitEndpoint } from '../../../lib/base/endpoint.js'
-import { type ClusterOptions, joinCluster, newKey } from '../../../lib/index.js'
-import { EncryptedTransport, Keyring, parseKey } from '../../../lib/network/encryption/index.js'
+import { type ClusterOptions, joinCluster } from '../../../lib/index.js'
 import { MAX_MESSAGE_BYTES } from '../../../lib/network/transport/frames.js'
-import { FrameReader, type Stream, bindUdp, frame } from '../../../lib/network/transport/index.js'
+import { type Stream, bindUdp, frame } from '../../../lib/network/transport/index.js'
 import { TcpStream } from '../../../lib/network/transport/tcp-stream.js'
-import { systemRuntime } from '../../../lib/runtime/index.js'
 import { until } from '../../support/until.js'
+import { HELLO, KEY, changed, connectThroughProxy, readToEnd, say } from './proxied-connection.js'
 
-// The simulator never uses records, so these tests send them over TCP, through a proxy that passes
-// on only what the test writes.
-
-const KEY = newKey()
-const say = (text: string): Buffer => Buffer.from(text)
-const HELLO = say('hello')
-
-async function openTransport(t: Test): Promise<EncryptedTransport> {
-  const inner = await bindUdp(parseEndpoint('127.0.0.1:0'))
-  t.teardown(() => inner.close())
-  const keyring = new Keyring([parseKey(KEY)])
-  const deps = { inner, keyring, runtime: systemRuntime, cluster: 'test', allowsRecords: true }
-  return new EncryptedTransport(deps)
-}
-
-/** One end of a connection, and the proxy's socket that faces it. */
-function createEnd(stream: Stream, socket: Socket, { failures }: EncryptedTransport) {
-  const reader = new FrameReader()
-  socket.on('error', () => {}).on('data', (piece) => reader.push(piece))
-  return {
-    stream,
-    socket,
-    failures,
-    /** Sends the messages in one turn, and returns the next frame that reaches the proxy. */
-    async write(...messages: Uint8Array[]): Promise<Buffer> {
-      // Without `isLast`, a lone message makes the stream write the next message on its own too.
-      for (const message of messages) stream.send(message, message === HELLO)
-      stream.flush?.()
-      let next
-      await until(() => (next = reader.next()) !== undefined)
-      return frame(next)
-    },
-  }
-}
-
-async function connectThroughProxy(t: Test) {
-  const [client, server] = [await openTransport(t), await openTransport(t)]
-  const accepted = new Promise<Stream>((stream) => server.start({ datagram() {}, stream }))
-  const proxy = createServer({ allowHalfOpen: true }).listen(0, '127.0.0.1')
-  await once(proxy, 'listening')
-  const to = parseEndpoint(`127.0.0.1:${(proxy.address() as AddressInfo).port}`)
-  const [[near], opened] = await Promise.all([
-    once(proxy, 'connection'),
-    client.connect(to, 30_000),
-  ])
-  const { port } = splitEndpoint(server.endpoint)
-  const far = connect({ port, host: '127.0.0.1', allowHalfOpen: true })
-  t.teardown(() => void [near.destroy(), far.destroy(), proxy.close()])
-  return {
-    initiator: createEnd(opened, near, client),
-    responder: createEnd(await accepted, far, server),
-  }
-}
+// The simulator never uses records, so these tests send them over TCP.
 
 /** Returns the sender and the receiver of a connection whose handshake is complete. */
 async function establish(t: Test, sender: string) {
@@ -76,18 +20,6 @@ async function establish(t: Test, sender: string) {
     await to.stream.receive(Infinity)
   }
   return sender === 'initiator' ? [initiator, responder] : [responder, initiator]
-}
-
-async function readToEnd(stream: Stream): Promise<string[]> {
-  const texts: string[] = []
-  for (let next; (next = await stream.receive(Infinity));) texts.push(String(next))
-  return texts
-}
-
-const changed = (bytes: Buffer, at: number, mask = 1): Buffer => {
-  const copy = Buffer.from(bytes)
-  copy[at] ^= mask
-  return copy
 }
 
 /** Each function returns the frames that follow the first record on a damaged connection. */
