@@ -96,7 +96,7 @@ t.test('a pause names a partitioned host, which obeys through the database', asy
   await withDepot({ maxTasks: 2 }, async (depot) => {
     const { world, tasks } = depot
     await depot.submit('ann', 200)
-    world.partition([[0, 1], [2]])
+    world.partition([[0, 1, 3], [2]])
     t.match(await errorOf(tasks.pause({ name: 'local' })), { message: /member "node-2"/ })
     await world.sleep(20_000)
     t.match(await errorOf(tasks.pause()), {
@@ -112,7 +112,7 @@ t.test('a pause names a partitioned host, which obeys through the database', asy
 t.test('a host that has missed a pause receives it when the partition heals', async (t) => {
   await withDepot({ isInMemory: true }, async (depot) => {
     const { world } = depot
-    const heal = world.partition([[0, 1], [2]])
+    const heal = world.partition([[0, 1, 3], [2]])
     await world.sleep(8_000)
     t.match(await errorOf(depot.tasks.pause()), { code: 'UNREACHABLE' })
     heal()
