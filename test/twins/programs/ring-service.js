@@ -81,7 +81,7 @@ export function ringService(gyre, program, world, recorder) {
   async function load() {
     recorder.add('starts load')
     await sleep(program.workMs)
-    return encode(padding)
+    return padding
   }
 
   return {
