@@ -5,7 +5,8 @@ import { serviceOf, TRIALS } from './trials.js'
 export function simulatedVerdict(t, name, version, seed) {
   const file = entryOf(t, { data: '' })
   const env = { SERVER: 'node-0', FILE: file, VERSION: version }
-  return simulate({ nodes: 3, seed }, (world) =>
+  // A crash without a fault is the verdict of some trials.
+  return simulate({ nodes: 3, seed, allow: ['failed-processes'] }, (world) =>
     TRIALS[name].run({
       file,
       start: (index) =>
