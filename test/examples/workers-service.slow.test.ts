@@ -32,9 +32,12 @@ t.test('the tests of the template pass', async (t) => {
   }
 })
 
-t.test('its second test fails if the ring is opened before the list is loaded', async (t) => {
+t.test('its second test fails if a member starts with an empty list', async (t) => {
   const load = /let targets = (await loadTargets\(cluster, source\))([^]*?)workers\.set\(targets\)/
-  const edit = replace(load, 'let targets = new Set<string>()$2workers.set((targets = $1))')
+  const edit = replace(
+    load,
+    'let targets = new Set<string>()$2workers.set([])\nworkers.set((targets = $1))',
+  )
   t.match(await runTests(await compileWorkers(t, edit), 'new member'), /not checked for \d{5} ms/)
 })
 
