@@ -23,6 +23,12 @@ export const TLS_SETTINGS: SecureContextOptions = {
   secureOptions: constants.SSL_OP_NO_TICKET,
 }
 
+/**
+ * Node.js encrypts a whole write into one native buffer, and keeps that buffer until the connection
+ * closes. A smaller limit would slow down a busy process, because each write takes a turn of the event loop.
+ */
+const MAX_WRITE_BYTES = 1_024 * 1_024
+
 let context: SecureContext | undefined
 
 function sharedContext(): SecureContext {
@@ -71,4 +77,21 @@ export function startTlsServer(socket: Socket, psk: Buffer, onSecure: () => void
   const secure = new TLSSocket(socket, options).once('secure', onSecure)
   // Without a `tls.Server`, this event is the only report of an invalid record after the handshake.
   return secure.on('_tlsError', (error: Error) => secure.destroy(error))
+}
+
+/**
+ * Makes a socket encrypt its corked and queued buffers in slices, so that a burst does not permanently
+ * enlarge the connection.
+ */
+export function limitWriteSize(secure: Socket): void {
+  const writev = (secure._writev as NonNullable<Socket['_writev']>).bind(secure)
+  secure._writev = function writeSlice(entries, done): void {
+    let room = MAX_WRITE_BYTES
+    const last = entries.findIndex(({ chunk }) => (room -= chunk.length) < 0)
+    if (last < 0) return writev(entries, done)
+    const { chunk, encoding } = entries[last]
+    const slice = [...entries.slice(0, last), { chunk: chunk.subarray(0, room), encoding }]
+    const rest = [{ chunk: chunk.subarray(room), encoding }, ...entries.slice(last + 1)]
+    writev(slice, (error) => (error ? done(error) : writeSlice(rest, done)))
+  }
 }

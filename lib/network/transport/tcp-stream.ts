@@ -12,7 +12,7 @@ import {
   lengthPrefix,
   withOwnMemory,
 } from './frames.js'
-import { startTlsClient, startTlsServer } from './pre-shared-key-tls.js'
+import { limitWriteSize, startTlsClient, startTlsServer } from './pre-shared-key-tls.js'
 import { ReceiveQueue } from './receive-queue.js'
 import type { Stream, TlsOptions, WriteCipher } from './transport.js'
 
@@ -231,6 +231,7 @@ export class TcpStream implements Stream {
           ? startTlsClient(socket, { identity: 'gyre', psk }, onSecure)
           : startTlsServer(socket, psk, onSecure),
       )
+      limitWriteSize(this.socket)
       this.isTls = true
       this.cipher = undefined
       this.listen(this.socket)

@@ -183,7 +183,8 @@ export interface Stream {
   taken?(): Promise<void> | undefined
   /**
    * Writes the messages that have been sent so far without waiting for more. A transport that does
-   * not batch its writes can omit this method.
+   * not batch its writes can omit this method. With TLS, Node.js holds back all writes after the first
+   * until the turn of the event loop ends.
    */
   flush?(): void
   /**

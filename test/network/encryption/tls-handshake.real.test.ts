@@ -1,6 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
+import { Socket } from 'node:net'
 import { TLSSocket, connect } from 'node:tls'
 import t, { type Test } from 'tap'
 import { MAX_MESSAGE_BYTES } from '../../../lib/network/transport/frames.js'
@@ -63,6 +64,21 @@ t.test('an accepted offer continues with TLS 1.3 and an ephemeral key exchange',
     t.ok(received.buffer.byteLength <= 4 + message.length, 'the message shares no memory')
   }
   t.same([await readToEnd(server.stream), server.stream.isFinished], [[], true])
+})
+
+t.test('a burst is encrypted in slices, because Node.js keeps its largest buffer', async (t) => {
+  const sizes: number[] = []
+  const { _writev: writev } = Socket.prototype
+  t.capture(Socket.prototype, '_writev', function (this: Socket, entries, done) {
+    if (this instanceof TLSSocket) sizes.push(entries.reduce((sum, e) => sum + e.chunk.length, 0))
+    return writev!.call(this, entries, done)
+  })
+  const { client, server } = await establish(t)
+  const messages = [3_000_000, 10, 2 ** 20 - 4, 700_000, 700_000].map((size) => randomBytes(size))
+  for (const message of messages) server.stream.send(message)
+  server.stream.close()
+  for (const message of messages) t.ok(message.equals((await client.stream.receive(Infinity))!))
+  t.equal(Math.max(...sizes), 2 ** 20)
 })
 
 t.test('a response that does not accept the offer keeps the records', async (t) => {
