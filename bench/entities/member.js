@@ -242,6 +242,7 @@ const COMMANDS = {
     if (system in PEERS) return void (increment = PEERS[system](address, type))
     cluster = await joinCluster(options)
     cluster.on('fault', ({ code, message }) => faults.push(`${code}: ${message}`))
+    cluster.handle('echo', ({ body }) => body)
     if (system === 'forward') {
       // The baseline keeps no state, so it shows the pause that failover itself causes.
       ring = cluster.ring(type)
@@ -391,6 +392,17 @@ const COMMANDS = {
     await Promise.all(Array.from({ length: callers }, caller))
     const medianMs = Float64Array.from(latencies).sort()[latencies.length >> 1]
     return { calls: latencies.length, ms: now() - start, medianMs }
+  },
+
+  /** Sends requests of 100 bytes to one member for a while, and returns their number. */
+  async request({ to, callers, ms }) {
+    const [body, end] = [Buffer.alloc(100), now() + ms]
+    let calls = 0
+    const caller = async () => {
+      for (; now() < end; calls++) await cluster.request(to, 'echo', body)
+    }
+    await Promise.all(Array.from({ length: callers }, caller))
+    return calls
   },
 
   /** Increments random counters at a steady rate, and returns the latencies and the errors. */
