@@ -63,6 +63,7 @@ export const ADAPTER_NAMES: readonly string[] = words(`
   AdapterProblem AdapterStatus Histogram ReadinessCheck
   FAMILIES Family Sample TracedCall Tracing PacketListener SeenPacket
   entityStoreTests EntityRow EntityStore EntityStoreContext EntityStoreTest EntityTable KeyPage KeyPageRequest
-  LeaseGrant LeaseRequest LeaseStore Discovery Found Receiver Stream Transport TransportFailures
+  LeaseBatch LeaseBatchGrant LeaseGrant LeaseRequest LeaseStore LeaseTerm
+  Discovery Found Receiver Stream Transport TransportFailures
   bindUdp frame FrameReader ReceiveQueue noFailures StreamRefused StreamUnanswered
 `)

@@ -1,53 +1,68 @@
-/**
- * Lets a built-in lease store decide several terms in one call, which `LeaseStore` cannot express.
- *
- * The ability belongs to the identity of the store's `acquire` function. A copy of the store therefore keeps
- * it, whereas a store that replaces, wraps or proxies `acquire` receives a call for each term.
- */
-
-/** The slots that are requested under one fencing token. The fields are those of `LeaseRequest`. */
+/** The slots of a `LeaseBatch` that are requested under one fencing token. */
 export interface LeaseTerm {
+  /** The previous lease holder, as in `LeaseRequest`. */
   readonly giver: string
+  /** The fencing token of the leases. */
   readonly token: bigint
+  /** The slots whose leases are requested. */
   readonly slots: readonly number[]
 }
 
-/** Several requests of one holder. No slot occurs twice. */
+/** Several requests of one member to acquire or renew leases. */
 export interface LeaseBatch {
+  /** The ring's name, as in `LeaseRequest`. */
   readonly ring: string
+  /** The requesting member, as in `LeaseRequest`. */
   readonly holder: string
+  /** The duration of the leases, in milliseconds. */
   readonly ttlMs: number
+  /** The requested slots, in no particular order. No slot occurs twice. */
   readonly terms: readonly LeaseTerm[]
 }
 
-export interface BatchGrant {
+/** A store's response to a `LeaseBatch`. */
+export interface LeaseBatchGrant {
+  /** The slots that were granted, from all terms. */
   readonly slots: readonly number[]
   /**
-   * The highest stored token among the denied slots. If a slot was denied, the value may be a promise, so
-   * that the granted leases do not wait for a second round trip.
+   * The highest stored token among the slots that were denied, or 0 if there is none. If a slot was
+   * denied, the value may be a promise, so that the granted leases do not wait for a second round trip.
    */
   readonly seen: bigint | Promise<bigint>
 }
 
-export type AcquireBatch = (batch: LeaseBatch) => Promise<BatchGrant>
+type AcquireBatch = (batch: LeaseBatch) => Promise<LeaseBatchGrant>
 
 type Acquire = (
   request: LeaseTerm & Omit<LeaseBatch, 'terms'>,
 ) => Promise<{ readonly slots: readonly number[]; readonly seen: bigint }>
 
-const batchFunctions = new WeakMap<Acquire, AcquireBatch>()
+/** Links a built-in `acquireBatch` to the `acquire` of the same store, in every copy of gyre. */
+const PAIRED_ACQUIRE: unique symbol = Symbol.for('gyre.pairedAcquire')
 
-/** Returns the `acquire` function of a store that decides batches. */
-export function createAcquire(acquireBatch: AcquireBatch): Acquire {
-  const acquire: Acquire = async ({ ring, holder, ttlMs, giver, token, slots }) => {
-    const grant = await acquireBatch({ ring, holder, ttlMs, terms: [{ giver, token, slots }] })
-    return { slots: grant.slots, seen: await grant.seen }
-  }
-  batchFunctions.set(acquire, acquireBatch)
-  return acquire
+interface LeaseMethods {
+  readonly acquire: Acquire
+  readonly acquireBatch: AcquireBatch & { readonly [PAIRED_ACQUIRE]?: Acquire }
 }
 
-/** Returns undefined unless this copy of gyre has created `acquire` with `createAcquire`. */
-export function batchFunctionOf(acquire: Acquire): AcquireBatch | undefined {
-  return batchFunctions.get(acquire)
+/** Returns the methods of a built-in lease store, which treats a single request as a batch of one. */
+export function createLeaseMethods(decide: AcquireBatch): LeaseMethods {
+  const acquire: Acquire = async ({ ring, holder, ttlMs, giver, token, slots }) => {
+    const grant = await decide({ ring, holder, ttlMs, terms: [{ giver, token, slots }] })
+    return { slots: grant.slots, seen: await grant.seen }
+  }
+  const acquireBatch: AcquireBatch = (batch) => decide(batch)
+  return { acquire, acquireBatch: Object.assign(acquireBatch, { [PAIRED_ACQUIRE]: acquire }) }
+}
+
+/**
+ * Returns whether a store may receive batches. A wrapper such as `{ ...store, acquire }` copies the
+ * built-in `acquireBatch`, which would bypass the wrapper. If the wrapper renames the ring, for
+ * example, the member would then hold other leases than its peers.
+ */
+export function acceptsBatches<Store extends Partial<LeaseMethods>>(
+  store: Store,
+): store is Store & LeaseMethods {
+  const { acquire, acquireBatch } = store
+  return typeof acquireBatch === 'function' && (acquireBatch[PAIRED_ACQUIRE] ?? acquire) === acquire
 }

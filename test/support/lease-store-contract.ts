@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Test } from 'tap'
-import { batchFunctionOf } from '../../lib/base/lease-batches.js'
 import type { LeaseStore } from '../../lib/index.js'
 
 /**
@@ -57,8 +56,8 @@ export async function checkLeaseContract(t: Test, leases: LeaseStore): Promise<v
   t.same(await leases.acquire(other), { slots: [3], seen: 0n }, 'each ring has its own leases')
 }
 
-/** Checks that a built-in store decides each slot of a batch by the token and the giver of its own term. */
-export async function checkLeaseBatches(t: Test, leases: LeaseStore): Promise<void> {
+/** Checks that a store decides each slot of a batch by the token and the giver of its own term. */
+export async function checkLeaseBatches(t: Test, leases: Required<LeaseStore>): Promise<void> {
   const ring = 'c/batches'
   const holder = 'self/1'
   const holders = [holder, 'NULL', 'a "b", {c}\\ é/2']
@@ -87,7 +86,7 @@ export async function checkLeaseBatches(t: Test, leases: LeaseStore): Promise<vo
     })
   })
 
-  const grant = await batchFunctionOf(leases.acquire)!({ ring, holder, ttlMs: 60_000, terms })
+  const grant = await leases.acquireBatch({ ring, holder, ttlMs: 60_000, terms })
   t.strictSame(new Set(grant.slots), new Set(expected.flat()))
   t.equal(await grant.seen, 10n)
   for (const [term, slots] of expected.entries()) {

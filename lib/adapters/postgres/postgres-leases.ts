@@ -1,4 +1,8 @@
-import { createAcquire, type BatchGrant, type LeaseBatch } from '../../base/lease-batches.js'
+import {
+  createLeaseMethods,
+  type LeaseBatch,
+  type LeaseBatchGrant,
+} from '../../base/lease-batches.js'
 import { checkOptionNames } from '../../base/option-validation.js'
 import { resolveTimeout } from '../../entities/stores/batching/index.js'
 import type { LeaseStore } from '../../index.js'
@@ -36,6 +40,8 @@ export interface PostgresPoolLeasesOptions
 export interface PostgresLeases extends LeaseStore {
   /** The statement that creates the table if it does not exist. */
   readonly schema: string
+  /** Decides several requests in one statement. */
+  acquireBatch(batch: LeaseBatch): Promise<LeaseBatchGrant>
 }
 
 /**
@@ -59,7 +65,12 @@ export function postgresLeases(options: Omit<PostgresPoolLeasesOptions, 'pool'>)
   const query = gate.queryFor(name, resolveTimeout(timeoutMs))
   const schema = createTable(table)
 
-  async function acquireBatch({ ring, holder, ttlMs, terms }: LeaseBatch): Promise<BatchGrant> {
+  async function acquireBatch({
+    ring,
+    holder,
+    ttlMs,
+    terms,
+  }: LeaseBatch): Promise<LeaseBatchGrant> {
     // Sort the slots across all terms so that all members lock rows in the same order, which prevents deadlocks.
     const entries = terms
       .flatMap(({ slots }, position) => slots.map((slot) => ({ slot, position })))
@@ -82,7 +93,7 @@ export function postgresLeases(options: Omit<PostgresPoolLeasesOptions, 'pool'>)
     return BigInt((rows[0]?.seen as string | null) ?? 0)
   }
 
-  return { schema, acquire: createAcquire(acquireBatch) }
+  return { schema, ...createLeaseMethods(acquireBatch) }
 }
 
 function createTable(table: string): string {

@@ -1,4 +1,4 @@
-import { createAcquire } from '../../base/lease-batches.js'
+import { createLeaseMethods } from '../../base/lease-batches.js'
 import { checkOptionNames } from '../../base/option-validation.js'
 import { resolveTimeout } from '../../entities/stores/batching/index.js'
 import {
@@ -88,22 +88,22 @@ return { seen, granted }
  *
  * @throws GyreError `BAD_OPTION`
  */
-export function redisLeases(options: RedisClientLeasesOptions): LeaseStore
+export function redisLeases(options: RedisClientLeasesOptions): Required<LeaseStore>
 /** Creates the same store from a function that runs scripts, for any other client. */
-export function redisLeases(options: RedisLeasesOptions): LeaseStore
-export function redisLeases(options: Omit<RedisClientLeasesOptions, 'client'>): LeaseStore {
+export function redisLeases(options: RedisLeasesOptions): Required<LeaseStore>
+export function redisLeases(
+  options: Omit<RedisClientLeasesOptions, 'client'>,
+): Required<LeaseStore> {
   checkFailoverDetector((options as RedisClientLeasesOptions)?.client, 'redisLeases')
   const evaluate = evaluateOf(options, 'redisLeases', resolveTimeout(options?.timeoutMs ?? 2_000))
   checkOptionNames<object>({ client: true, evaluate: true, prefix: true, timeoutMs: true }, options)
   const { prefix = 'gyre:leases:' } = options
-  return {
-    acquire: createAcquire(async ({ ring, holder, ttlMs, terms }) => {
-      const args = [holder, String(Math.ceil(ttlMs))]
-      for (const { token, giver, slots } of terms)
-        args.push(token.toString().padStart(TOKEN_DIGITS, '0'), giver, slots.join(' '))
-      const found = await evaluate(ACQUIRE, [`${prefix}${ring}`], args)
-      const [seen, granted] = found as readonly [string, readonly string[]]
-      return { slots: granted.map(Number), seen: BigInt(seen || 0) }
-    }),
-  }
+  return createLeaseMethods(async ({ ring, holder, ttlMs, terms }) => {
+    const args = [holder, String(Math.ceil(ttlMs))]
+    for (const { token, giver, slots } of terms)
+      args.push(token.toString().padStart(TOKEN_DIGITS, '0'), giver, slots.join(' '))
+    const found = await evaluate(ACQUIRE, [`${prefix}${ring}`], args)
+    const [seen, granted] = found as readonly [string, readonly string[]]
+    return { slots: granted.map(Number), seen: BigInt(seen || 0) }
+  })
 }

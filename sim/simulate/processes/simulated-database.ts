@@ -1,7 +1,7 @@
 import type { EntityStore } from '../../../lib/entities/index.js'
 import { NEVER } from '../context/never.js'
 import { GyreError } from '../../../lib/base/error.js'
-import { createAcquire, type LeaseBatch } from '../../../lib/base/lease-batches.js'
+import { createLeaseMethods, type LeaseBatch } from '../../../lib/base/lease-batches.js'
 import type { LeaseGrant, LeaseStore } from '../../../lib/cluster/index.js'
 import { LeaseGrantTable } from '../../../lib/rings/ownership/index.js'
 import type { LeaseStoreFaults } from '../../world/lease-store-faults.js'
@@ -51,9 +51,9 @@ export interface WriteOptions {
  */
 export class SimulatedDatabase {
   /** A lease store to pass as the `leases` option of a ring in `lease` mode. */
-  readonly leases: LeaseStore = {
-    acquire: createAcquire((batch) => this.call(`lease ${batch.ring}`, () => this.lease(batch))),
-  }
+  readonly leases: Required<LeaseStore> = createLeaseMethods((batch) =>
+    this.call(`lease ${batch.ring}`, () => this.lease(batch)),
+  )
   /** A store to pass as the `store` option of `entities`, instead of PostgreSQL or Redis. */
   readonly entities: EntityStore
   private readonly client: StoreClient

@@ -1,7 +1,6 @@
 import pg from 'pg'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
-import { batchFunctionOf } from '../../../lib/base/lease-batches.js'
 import { joinCluster, type GyreError } from '../../../lib/index.js'
 import { postgresLeases } from '../../../lib/adapters/postgres/index.js'
 import { startExample, stopExample } from '../../support/example-process.js'
@@ -86,7 +85,7 @@ t.test('postgresLeases with a real server', { skip: noPostgres }, async (t) => {
       [4, 2],
       [5, 3, 1],
     ].map((slots) => ({ giver: '', token: 5n, slots }))
-    const granting = batchFunctionOf(leases.acquire)!({ ...request, terms })
+    const granting = leases.acquireBatch({ ...request, terms })
     const waits = `select from pg_stat_activity where wait_event_type = 'Lock'`
     await until(async () => (await pool.query(waits)).rowCount === 1)
     const free = await blocker.query('select slot from ordered order by 1 for update skip locked')

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { batchFunctionOf, createAcquire } from '../../../../lib/base/lease-batches.js'
+import { createLeaseMethods } from '../../../../lib/base/lease-batches.js'
 import { LeaseClient } from '../../../../lib/cluster/rings/driver/lease-client.js'
 import { systemRuntime } from '../../../../lib/runtime/index.js'
 import { simulate } from '../../../../sim/index.js'
@@ -12,12 +12,12 @@ const grantAll = async (batch) => ({ slots: slotsOf(batch), seen: 0n })
 function withClient({ respond = grantAll, wrap = (store) => store }, main) {
   return simulate({ nodes: 1 }, (world) => {
     const [batches, grants, faults] = [[], [], []]
-    const acquire = createAcquire((batch) => {
+    const methods = createLeaseMethods((batch) => {
       batches.push(batch)
       return respond(batch, world)
     })
     const client = new LeaseClient({
-      store: wrap({ acquire }),
+      store: wrap(methods),
       runtime: {
         ...systemRuntime,
         now: () => world.now,
@@ -121,10 +121,10 @@ for (const [how, wrap] of Object.entries({
   },
   proxies(store, spy) {
     const apply = (acquire, _, [request]) => spy(acquire(request))
-    return { acquire: new Proxy(store.acquire, { apply }) }
+    return { ...store, acquire: new Proxy(store.acquire, { apply }) }
   },
 })) {
-  t.test(`a store that ${how} acquire receives a call for each term`, (t) => {
+  t.test(`a store that ${how} only acquire receives a call for each term`, (t) => {
     const calls = []
     const spy = (call) => calls[calls.push(call) - 1]
     return withClient({ wrap: (store) => wrap(store, spy) }, async ({ renew, grants }) => {
@@ -133,6 +133,20 @@ for (const [how, wrap] of Object.entries({
     })
   })
 }
+
+t.test('a store that wraps both methods receives batches', (t) => {
+  const wrap = (store) => ({
+    prefix: 'tenant/',
+    acquire: (request) => store.acquire(request),
+    acquireBatch(batch) {
+      return store.acquireBatch({ ...batch, ring: this.prefix + batch.ring })
+    },
+  })
+  return withClient({ wrap }, async ({ renew, batches, grants }) => {
+    await renew([1], [2], [3])
+    t.same([batches.map(({ ring }) => ring), grants.length], [['tenant/gyre/jobs'], 3])
+  })
+})
 
 t.test('a copy of a store still receives batches', (t) =>
   withClient({ wrap: (store) => ({ ...store }) }, async ({ renew, batches }) => {
@@ -143,14 +157,14 @@ t.test('a copy of a store still receives batches', (t) =>
 
 t.test('the simulated store decides batches, as the real stores do', (t) =>
   simulate({ nodes: 1 }, async (world) => {
-    const { acquire } = world.node(0).store.leases
+    const { acquire, acquireBatch } = world.node(0).store.leases
     const request = { ring: 'gyre/jobs', ttlMs: 3_000 }
     await acquire({ ...request, holder: 'b/1', giver: '', token: 5n, slots: [1, 2] })
     const terms = [
       { giver: '', token: 6n, slots: [1, 3] },
       { giver: 'b/1', token: 7n, slots: [2] },
     ]
-    const grant = await batchFunctionOf(acquire)({ ...request, holder: 'a/1', terms })
+    const grant = await acquireBatch({ ...request, holder: 'a/1', terms })
     t.strictSame(grant, { slots: [3, 2], seen: 5n })
   }),
 )
