@@ -1,4 +1,5 @@
 import type { Row } from '../replication/index.js'
+import { isName } from './replica-name.js'
 
 /** The first byte of every frame. A frame with another version is malformed. */
 const VERSION = 1
@@ -97,6 +98,12 @@ export function finite(value: unknown): number {
 export function text(value: unknown, maxLength: number = MAX_KEY_LENGTH): string {
   expect(typeof value === 'string' && value.length <= maxLength)
   return value
+}
+
+/** Reads the name of a replica. */
+export function name(value: unknown): string {
+  expect(isName(text(value)))
+  return value as string
 }
 
 export function list(value: unknown, maxLength: number = 65_536): unknown[] {

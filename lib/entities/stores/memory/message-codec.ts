@@ -1,27 +1,18 @@
 import { merged } from '../../../base/merged.js'
-import {
-  type Ballot,
-  type Body,
-  type Eviction,
-  MAX_EVICTIONS,
-  MAX_STALLS,
-  type Message,
-  namesIn,
-  type View,
-} from '../replication/index.js'
+import type { Ballot, Body, Message, View } from '../replication/index.js'
 import {
   expect,
-  finite,
   type FrameReader,
   FrameWriter,
   integer,
   list,
+  name,
   optional,
   record,
   text,
 } from './frame.js'
 import type { MemoryNote } from './memory-board.js'
-import { isName } from './replica-name.js'
+import { decodeChanges, decodeView, encodeChanges, encodeView } from './view-codec.js'
 
 /** A request or response between two replicas. Without a message, it only introduces its sender. */
 export interface Envelope {
@@ -37,11 +28,15 @@ export interface Envelope {
   readonly wasHost?: boolean | undefined
   /** A host of 0.8.0 never yields until every other host has sent this flag. */
   readonly keepsCopies?: boolean | undefined
+  /** Whether the sender can read a proposed view as changes to its own view. Only a promise has this flag. */
+  readonly readsChanges?: boolean | undefined
+  /** The sender's view, if a proposed view should be encoded as changes to it. It is not sent. */
+  readonly base?: View | undefined
 }
 
 /** Batches and their confirmations travel on links, and have their own codec. */
 export function encodeEnvelope(envelope: Envelope): Uint8Array {
-  const { from, to, message, isIdle, note } = envelope
+  const { from, to, message, isIdle, note, base } = envelope
   const wasHost = envelope.wasHost || undefined
   const keepsCopies = envelope.keepsCopies || undefined
   const writer = new FrameWriter()
@@ -54,27 +49,31 @@ export function encodeEnvelope(envelope: Envelope): Uint8Array {
     to,
     viewId,
     viewNumber,
-    body: encodeBody(body),
+    body: encodeBody(body, base),
     idle,
     memory,
     wasHost,
     keepsCopies,
+    readsChanges: envelope.readsChanges || undefined,
   })
 }
 
-export function decodeEnvelope(reader: FrameReader): Envelope {
-  const { from, to, viewId, viewNumber, body, idle, memory, wasHost, keepsCopies } = reader.header
+/** Decodes an envelope for a replica whose current view is `view`. */
+export function decodeEnvelope(reader: FrameReader, view?: View): Envelope {
+  const { header } = reader
+  const { from, to, viewId, viewNumber, body, idle, memory, wasHost, keepsCopies } = header
   const sender = {
     from: name(from),
     ...(memory !== undefined && { note: decodeNote(memory) }),
     ...(wasHost === true && { wasHost }),
     ...(keepsCopies === true && { keepsCopies }),
+    ...(header.readsChanges === true && { readsChanges: true }),
   }
   if (body === undefined) return sender
   const message = {
     viewId: text(viewId),
     viewNumber: integer(viewNumber),
-    body: decodeBody(record(body), reader),
+    body: decodeBody(record(body), reader, view?.id === viewId ? view : undefined),
   }
   return merged(sender, { to: text(to), message, ...(idle === true && { isIdle: true }) })
 }
@@ -95,13 +94,19 @@ export function decodeNote(value: unknown): MemoryNote {
   }
 }
 
-function encodeBody(body: Body): object {
+function encodeBody(body: Body, base: View | undefined): object {
+  if (body.type === 'accept' && base !== undefined)
+    return { type: body.type, ballot: body.ballot, changes: encodeChanges(body.view, base) }
   if ('view' in body) return { ...body, view: encodeView(body.view) }
   if (body.type !== 'promise' || body.accepted === undefined) return body
   return { ...body, accepted: { ...body.accepted, view: encodeView(body.accepted.view) } }
 }
 
-function decodeBody(body: Record<string, unknown>, reader: FrameReader): Body {
+function decodeBody(
+  body: Record<string, unknown>,
+  reader: FrameReader,
+  base: View | undefined,
+): Body {
   const { type } = body
   switch (type) {
     case 'report': {
@@ -117,8 +122,14 @@ function decodeBody(body: Record<string, unknown>, reader: FrameReader): Body {
       return { type }
     case 'view':
       return { type, view: decodeView(body.view, reader) }
-    case 'accept':
-      return { type, ballot: decodeBallot(body.ballot), view: decodeView(body.view, reader) }
+    case 'accept': {
+      const ballot = decodeBallot(body.ballot)
+      if (body.changes === undefined) return { type, ballot, view: decodeView(body.view, reader) }
+      // The receiver has left the sender's view, and must not vote. A repetition of the ballot's first
+      // request is harmless, and still causes the replicas to compare their views.
+      if (base === undefined) return { type: 'prepare', ballot }
+      return { type, ballot, view: decodeChanges(body.changes, base, reader) }
+    }
     case 'promise': {
       const accepted = optional(body.accepted, (value) => {
         const { ballot, view } = record(value)
@@ -135,71 +146,4 @@ function decodeBody(body: Record<string, unknown>, reader: FrameReader): Body {
 function decodeBallot(value: unknown): Ballot {
   const { round, proposer } = record(value)
   return { round: integer(round), proposer: name(proposer) }
-}
-
-/** Slots refer to assignments by index, and assignments to names, which keeps a view small. */
-function encodeView(view: View): object {
-  const names = [...namesIn(view)]
-  const distinct = [...new Set(view.slots)]
-  const [nameIndex, assignmentIndex] = [indexIn(names), indexIn(distinct)]
-  const assignments = distinct.map(({ holders, learners, changedIn, emptiedIn }) => {
-    return [holders.map(nameIndex), learners.map(nameIndex), changedIn, emptiedIn]
-  })
-  return { ...view, names, assignments, slots: view.slots.map(assignmentIndex) }
-}
-
-function indexIn<T>(items: readonly T[]): (item: T) => number | undefined {
-  const indexes = new Map(items.map((item, index) => [item, index]))
-  return (item) => indexes.get(item)
-}
-
-function decodeView(value: unknown, reader: FrameReader): View {
-  const view = record(value)
-  const history = record(view.history)
-  const number = integer(view.number)
-  const names = list(view.names).map(name)
-  const nameAt = (index: unknown): string => names[integer(index, names.length - 1)]
-  const voters = list(view.voters).map((voter) => {
-    return { name: name(record(voter).name), addedIn: integer(record(voter).addedIn, number) }
-  })
-  const evictions = list(view.evictions, MAX_EVICTIONS).map((one) => decodeEviction(one, number))
-  const stalls = optional(view.stalls, (all) => {
-    return list(all, MAX_STALLS).map((one) => {
-      return { primary: name(record(one).primary), follower: name(record(one).follower) }
-    })
-  })
-  const crowded = optional(view.crowded, (all) => list(all).map(name))
-  const assignments = list(view.assignments).map((fields) => {
-    const [holders, learners, changedIn, emptiedIn] = list(fields)
-    expect(list(holders).length > 0)
-    return {
-      holders: list(holders).map(nameAt),
-      learners: list(learners).map(nameAt),
-      changedIn: integer(changedIn, number),
-      emptiedIn: integer(emptiedIn, number),
-    }
-  })
-  expect(voters.length > 0)
-  return {
-    id: text(view.id),
-    history: { startedAt: finite(history.startedAt), founder: name(history.founder) },
-    number,
-    voters,
-    evictions,
-    ...(stalls && { stalls }),
-    ...(crowded && { crowded }),
-    slots: reader.perSlot(view.slots).map((at) => assignments[integer(at, assignments.length - 1)]),
-  }
-}
-
-function decodeEviction(value: unknown, viewNumber: number): Eviction {
-  const { name: evicted, removedIn, byMinority } = record(value)
-  expect(byMinority === undefined || byMinority === true)
-  const eviction = { name: name(evicted), removedIn: integer(removedIn, viewNumber) }
-  return byMinority ? { ...eviction, byMinority } : eviction
-}
-
-function name(value: unknown): string {
-  expect(isName(text(value)))
-  return value as string
 }

@@ -6,6 +6,7 @@
  * docs/guides/memory-store.md.
  */
 export { needsLastCopy, type Space } from './copy-budget.js'
+export { memoize } from './memoize.js'
 export type { Ballot, Body, Entry, Message, Row } from './messages.js'
 export { newOperation, type Operation, type Outcome } from './operation.js'
 export { isMajority } from './quorum-rule.js'

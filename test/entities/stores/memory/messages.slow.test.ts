@@ -6,7 +6,12 @@ import {
   encodeEnvelope,
 } from '../../../../lib/entities/stores/memory/message-codec.js'
 import { GyreError, type Member } from '../../../../lib/index.js'
-import type { Body, View } from '../../../../lib/entities/stores/replication/index.js'
+import {
+  type Body,
+  MAX_EVICTIONS,
+  type View,
+} from '../../../../lib/entities/stores/replication/index.js'
+import { replicaOf } from '../../../../sim/self-tests/plants/replica-of.js'
 import { errorOf } from '../../members.js'
 import { endLinks, type Host, keysUpTo, type Tables, withTables } from './memory-tables.js'
 
@@ -70,7 +75,8 @@ function intercept({ ring: { peers } }: Host, topic: string, replacement: Reques
 async function startWithoutCopies(tables: Tables): Promise<() => void> {
   const restorers = tables.hosts.map((host) => {
     return intercept(host, 'memory.replicate', async (real, _text, frame) => {
-      const body = decodeEnvelope(new FrameReader(frame, 16)).message?.body
+      const body = decodeEnvelope(new FrameReader(frame, 16), replicaOf(host.table)?.view).message
+        ?.body
       const holders = body?.type === 'accept' ? body.view.slots.flatMap((one) => one.holders) : []
       if (holders.join().includes('node-2')) throw new GyreError('CALL_LOST', 'injected')
       return real()
@@ -112,6 +118,55 @@ t.test('a replication message with any invalid field is rejected', async (t) => 
   t.same(accepted, [])
   const otherRing = new FrameReader(encodeEnvelope(envelopeOf({ type: 'view', view: VIEW })), 2)
   t.throws(() => decodeEnvelope(otherRing), 'a view has one assignment for each slot')
+})
+
+t.test('a proposal is sent as changes, which apply only to the same view', async (t) => {
+  const C = 'c 2d 3'
+  const old = Array.from({ length: MAX_EVICTIONS }, (_, at) => ({
+    name: `x ${at} 1`,
+    removedIn: 2,
+  }))
+  const base = { ...VIEW, evictions: old, stalls: [], slots: [VIEW.slots[0], VIEW.slots[0]] }
+  const view: View = {
+    ...VIEW,
+    id: 'next',
+    number: 4,
+    voters: [{ name: C, addedIn: 4 }, ...VIEW.voters],
+    evictions: [...old.slice(1), { name: B, removedIn: 4, byMinority: true }],
+    crowded: [C],
+    slots: [VIEW.slots[0], { holders: [C, A], learners: [B], changedIn: 4, emptiedIn: 2 }],
+  }
+  const envelope = envelopeOf({ type: 'accept', ballot: BALLOT, view })
+  const frame = encodeEnvelope({ ...envelope, base })
+  const decodeIn = (own?: View, bytes = frame) => decodeEnvelope(new FrameReader(bytes, 2), own)
+  t.ok(frame.length < encodeEnvelope(envelope).length / 2)
+  t.strictSame(decodeIn(base), envelope)
+  for (const own of [undefined, view, { ...base, id: 'fork' }])
+    t.strictSame(decodeIn(own), envelopeOf({ type: 'prepare', ballot: BALLOT }))
+  for (const header of corruptions(new FrameReader(frame, 2).header))
+    t.throws(() => decodeIn(base, frameOf(header as object)))
+})
+
+t.test('a replica that cannot read changes receives whole views, and all agree', async (t) => {
+  await withTables({ nodes: 5, started: 4 }, async (tables, world) => {
+    await tables.fill(0, 50)
+    const forms = new Set<string>()
+    intercept(tables.hosts[0], 'memory.replicate', async (real, text) => {
+      const [, to, form] = /"to":"(node-[12]).*"type":"accept".*?"(changes|view)"/.exec(text) ?? []
+      if (to !== undefined) forms.add(`${to} ${form}`)
+      const response = await real()
+      if (!text.includes('"to":"node-1')) return response
+      return frameOf({ ...new FrameReader(response, 16).header, readsChanges: undefined })
+    })
+    await tables.start(4)
+    await tables.settled()
+    world.kill(3)
+    await tables.settled()
+    t.strictSame(forms, new Set(['node-1 view', 'node-2 changes']))
+    const [first, ...others] = tables.running.map(({ table }) => replicaOf(table)?.view)
+    t.strictSame(others, [first, first, first])
+    t.same(await tables.survey(2, 50), { 1: 50 })
+  })
 })
 
 t.test('malformed requests are counted and change nothing', async (t) => {
