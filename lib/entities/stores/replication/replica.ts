@@ -14,6 +14,7 @@ import {
   type Assignment,
   isAssigned,
   isSameHistory,
+  MAX_SMALL_TABLE,
   type Membership,
   namesIn,
   NO_MEMBERSHIP,
@@ -22,9 +23,6 @@ import {
 
 /** A response from another view needs no reaction, because its request is repeated or obsolete. */
 const RESPONSE_TYPES: readonly Body['type'][] = ['confirm', 'promise', 'accepted', 'rejected']
-
-/** The views of at most this many replicas are so cheap that they never wait. */
-const MAX_EAGER_REPLICAS = 8
 
 export interface ReplicaOptions {
   /** The replica's name, which no other replica has had or will have. */
@@ -110,7 +108,7 @@ export class Replica {
   }
 
   /**
-   * The replica that should propose views. It is the longest-serving live voter, unless more
+   * The replica that should propose views. It is the first live voter, unless more
    * primaries have reported it as stalled than some other voter.
    */
   get coordinator(): string {
@@ -241,10 +239,23 @@ export class Replica {
     if (view === undefined || (viewNumber > view.number && !isRequestForView)) {
       return { type: 'outdated' }
     }
+    if (viewNumber === 0 && body.type === 'report' && this.leavesToCoordinator(from))
+      return undefined
     // The sender ignores this replica's requests until it has the view, so they must follow it.
     this.send([{ to: from, body: { type: 'view', view } }])
     this.resend(from)
     return undefined
+  }
+
+  /**
+   * A new replica reports to all replicas, but needs only one copy of the view. In a large table, the
+   * other replicas therefore send the view only if the report is repeated.
+   */
+  private leavesToCoordinator(newcomer: string): boolean {
+    const { viewless } = this.reports
+    if (this.membership.live.length <= MAX_SMALL_TABLE || viewless.has(newcomer)) return false
+    viewless.add(newcomer)
+    return this.coordinator !== this.name
   }
 
   /** Safety rule: a message from another view has no effect on rows, operations or votes. */
@@ -351,7 +362,7 @@ export class Replica {
   private awaitsJoins(): boolean {
     const { view, membership, reports } = this
     const { live, hosts, strangers } = membership
-    if (!this.isPaused || view === undefined || live.length <= MAX_EAGER_REPLICAS) return false
+    if (!this.isPaused || view === undefined || live.length <= MAX_SMALL_TABLE) return false
     const names = namesIn(view)
     const hasFailure =
       [...names].some((name) => !live.includes(name)) ||

@@ -1,3 +1,4 @@
+import { hash32String } from '../../../base/hash.js'
 import type { SlotSet } from '../../../base/slot-set.js'
 import { CopyBudget, type CopyFacts, needsLastCopy } from './copy-budget.js'
 import { memoize } from './memoize.js'
@@ -8,6 +9,7 @@ import {
   type Eviction,
   isAssigned,
   MAX_EVICTIONS,
+  MAX_SMALL_TABLE,
   type Membership,
   type Stall,
   type View,
@@ -106,7 +108,7 @@ export class ViewPlanner {
     return {
       history: view.history,
       number,
-      voters,
+      voters: orderVoters(voters, number),
       evictions: [...view.evictions, ...evictions].slice(-MAX_EVICTIONS),
       slots,
       ...(stalls.length > 0 && { stalls }),
@@ -270,6 +272,21 @@ function nextVoters(view: View, slots: readonly Assignment[], membership: Member
   const kept = view.voters.filter(({ name }) => names.includes(name))
   const added = names.filter((name) => !kept.some((voter) => voter.name === name))
   return [...kept, ...added.toSorted().map((name) => ({ name, addedIn: view.number + 1 }))]
+}
+
+/**
+ * Spreads the coordinators of a cluster's tables over its members, whose replicas have another name in
+ * each table. A coordinator must know all hosts, so only the longer-serving half of the voters is
+ * eligible, and a view that adds a voter keeps the order.
+ */
+function orderVoters(voters: readonly Voter[], number: number): readonly Voter[] {
+  if (voters.length <= MAX_SMALL_TABLE || voters.some(({ addedIn }) => addedIn === number))
+    return voters
+  const byAge = voters.toSorted((a, b) => a.addedIn - b.addedIn)
+  const latest = byAge[voters.length >> 1].addedIn
+  const eligible = byAge.filter(({ addedIn }) => addedIn <= latest)
+  const rank = ({ name }: Voter): number => hash32String(name, 0)
+  return [...eligible.toSorted((a, b) => rank(a) - rank(b)), ...byAge.slice(eligible.length)]
 }
 
 function isSameList<T>(one: readonly T[], other: readonly T[]): boolean {

@@ -10,7 +10,7 @@ export class ViewReports {
   readonly blocked: SlotSet = new SlotSet()
   /** The holders that have no copy of each slot, because they dropped it during a split. */
   readonly droppedBy: Map<number, readonly string[]> = new Map()
-  /** The replicas that have reported while neither they nor the local replica had a view. */
+  /** The replicas that have reported without having a view. */
   readonly viewless: Set<string> = new Set()
   private readonly name: string
   /** The stalled followers of each primary whose report differs from the view. */

@@ -2,6 +2,8 @@
 export const MAX_EVICTIONS = 32
 /** The number of stalls that a view records. */
 export const MAX_STALLS = 256
+/** The views of at most this many replicas are so cheap that nothing is done to reduce their cost. */
+export const MAX_SMALL_TABLE = 8
 
 /**
  * The replicas that store one slot. A replica is identified by its name, which a restarted process
@@ -55,7 +57,7 @@ export interface View {
   readonly history: History
   /** The position of the view in its history, starting at 1. */
   readonly number: number
-  /** The voters, in the order in which they were added. */
+  /** The voters, in the order in which they take on the role of the coordinator. */
   readonly voters: readonly Voter[]
   /** The most recent evictions, which reveal whether two views are on different branches. */
   readonly evictions: readonly Eviction[]

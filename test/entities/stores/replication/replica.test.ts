@@ -58,10 +58,40 @@ t.test('the hosts that join a large table during a pause share one view', async 
   t.same([votersOf(group), group.at('a').view!.number], [11, 2])
 
   t.equal(votersOf(large().kill('i').see('abcdefghjk')), 10, 'a failure does not wait')
-  t.equal(votersOf(large().see('abcdefghij', { stalled: ['b'] }, 'a')), 10, 'nor does a stall')
+  const stalled = large()
+    .see('abcdefghij')
+    .see('abcdefghij', { stalled: ['b'] }, 'a')
+  t.equal(votersOf(stalled), 10, 'nor does a stall')
   t.equal(votersOf(large().see('abcdefghi', { leaving: ['i'] })), 8, 'nor does a leave alone')
   const small = Group.started('abc', { batchesJoins: true }).add('d')
   t.equal(votersOf(small.see('abcd')), 4, 'a small table never waits')
+})
+
+t.test('a new replica of a large table receives one view, or more if it asks again', async (t) => {
+  const senders = (group: Group): string => {
+    const views = group.packets.filter(ofType('view'))
+    return views.map(({ from }) => from).join('')
+  }
+  const group = Group.started('abcdefghi').add('j')
+  group.isHeld = ofType('view')
+  group.see('abcdefghij', { hosts: [...'abcdefghi'] }).run()
+  t.equal(senders(group), 'a')
+  group.packets = []
+  t.equal(senders(group.sync()), 'abcdefghi')
+})
+
+t.test('large tables have different coordinators, none of which is new', async (t) => {
+  const coordinators = [...'abcdefghijkl'].map((_, at, all) => {
+    // Each table has its own names.
+    const names = all.map((_name, rank) => String.fromCharCode(0x100 * (at + 1) + rank)).join('')
+    const group = Group.started(names.slice(0, 9), { slots: 12 })
+    for (const name of names.slice(9)) group.add(name)
+    group.see(names).run()
+    const seen = new Set([...names].map((name) => group.at(name).coordinator))
+    t.equal(seen.size, 1)
+    return names.indexOf([...seen][0])
+  })
+  t.ok(new Set(coordinators).size >= 5 && Math.max(...coordinators) < 9, String(coordinators))
 })
 
 t.test('a replica without a view asks each new replica only once between syncs', async (t) => {
