@@ -36,10 +36,12 @@ interface HostDocumentsDeps<T> {
 /**
  * Gives every host of a ring a copy of each other host's document, which maps names to values. Shared
  * state would do the same, but it belongs to the application, whose listeners and limits it would affect.
+ *
+ * Equal documents share one map, so the memory grows with the versions of a service, not with its hosts.
  */
 export class HostDocuments<T> {
   private readonly deps: HostDocumentsDeps<T>
-  private readonly document = new Map<string, T>()
+  private document = new Map<string, T>()
   private readonly others = new Map<string, Peer<T>>()
   private revision = 0
   /** Stops receiving documents. */
@@ -57,9 +59,9 @@ export class HostDocuments<T> {
     return this.document
   }
 
-  /** The documents of all hosts, starting with this host. */
+  /** The distinct documents of all hosts, starting with that of this host. */
   get all(): ReadonlyMap<string, T>[] {
-    return [this.document, ...[...this.others.values()].flatMap(({ document }) => document ?? [])]
+    return [...new Set([this.document, ...this.received])]
   }
 
   /** Whether the documents of all live hosts have arrived. */
@@ -76,7 +78,8 @@ export class HostDocuments<T> {
 
   /** Changes this host's document. Pass undefined to remove the name. */
   set(name: string, value: T | undefined): void {
-    if (JSON.stringify(value) === JSON.stringify(this.document.get(name))) return
+    if (isEqual(value, this.document.get(name))) return
+    if (this.received.includes(this.document)) this.document = new Map(this.document)
     if (value === undefined) this.document.delete(name)
     else this.document.set(name, value)
     this.revision++
@@ -96,6 +99,10 @@ export class HostDocuments<T> {
       const isCurrent = peer.document !== undefined && peer.confirmed === this.revision
       if (!isCurrent && deps.peers.clock.now() >= peer.sendAt) void this.deliver(id, peer)
     }
+  }
+
+  private get received(): ReadonlyMap<string, T>[] {
+    return [...this.others.values()].flatMap(({ document }) => document ?? [])
   }
 
   private peerOf(id: string, instance: string | undefined): Peer<T> {
@@ -134,7 +141,7 @@ export class HostDocuments<T> {
     const peer = this.peerOf(from, message.instance)
     if (message.revision > peer.revision) {
       peer.revision = message.revision
-      peer.document = new Map(message.entries)
+      peer.document = this.all.find((one) => consistsOf(one, message.entries)) ?? new Map(message.entries)
       this.deps.changed()
     }
     return message
@@ -151,4 +158,13 @@ export class HostDocuments<T> {
       return undefined
     }
   }
+}
+
+function isEqual(one: unknown, other: unknown): boolean {
+  return JSON.stringify(one) === JSON.stringify(other)
+}
+
+function consistsOf<T>(document: ReadonlyMap<string, T>, entries: Entries<T>): boolean {
+  if (document.size !== entries.length) return false
+  return entries.every(([name, value]) => isEqual(value, document.get(name)))
 }

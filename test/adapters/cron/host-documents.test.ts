@@ -1,0 +1,45 @@
+import { setImmediate as tick } from 'node:timers/promises'
+import t from 'tap'
+import { HostDocuments } from '../../../lib/adapters/cron/host-documents.js'
+
+/** Returns the documents of directly connected hosts, and a function that lets those hosts exchange them. */
+function connect(ids: string[]) {
+  const handlers = new Map()
+  let now = 0
+  const othersOf = (id): any[] => ids.filter((one) => one !== id).map((one) => ({ id: one }))
+  const hosts = ids.map((id) => {
+    const peers: any = {
+      self: { id },
+      clock: { now: () => now },
+      handle: (_, handler) => handlers.set(id, handler),
+      request: async (to, _, body) => handlers.get(to)(body, id),
+    }
+    const isValid = (value): value is object => typeof value === 'object'
+    return new HostDocuments({ peers, topic: 'test', isValid, changed() {} })
+  })
+  const exchange = async () => {
+    now += 1_000
+    hosts.forEach((host, at) => host.tick(othersOf(ids[at])))
+    await tick()
+  }
+  return { hosts, exchange }
+}
+
+t.test('equal documents are held once, and a change affects only its own host', async (t) => {
+  const { hosts, exchange } = connect(['a', 'b', 'c'])
+  const [a, b] = hosts
+  const hours = (host) => ['a', 'b', 'c'].map((id) => host.of(id).get('job').hour)
+  for (const host of hosts) host.set('job', { hour: 1 })
+  await exchange()
+  t.equal(a.all.length, 1)
+
+  a.set('job', { hour: 2 })
+  t.same(hours(a), [2, 1, 1])
+  await exchange()
+  t.same(hours(b), [2, 1, 1])
+  t.equal(b.all.length, 2)
+
+  a.set('job', undefined)
+  await exchange()
+  t.equal(b.of('a').size, 0)
+})
