@@ -10,6 +10,8 @@ import { type Timing, isSameTiming, isTiming } from './timing.js'
 
 /** The entity type of all schedules. One type for each schedule would need a ring for each schedule. */
 const TYPE = 'gyre:schedules'
+/** Each slot costs memory. A job runs on any host, so the owners need no fine balance. */
+const SLOTS = 128
 const TICK_MS = 1_000
 /** How long before its due time a schedule is reviewed, and how often that review is repeated. */
 const REVIEW_MS = 5_000
@@ -46,7 +48,8 @@ export class Scheduler implements ScheduleEnv {
     const knowsTask = (name: string): boolean => this.timingsOf(name).length > 0
     this.cluster = cluster
     this.store = store
-    this.type = entities(cluster, TYPE, ScheduleEntity, { store, env: this, canRunTask, knowsTask })
+    const options = { store, env: this, canRunTask, knowsTask, ring: { slots: SLOTS } }
+    this.type = entities(cluster, TYPE, ScheduleEntity, options)
     const { ring } = this.type
     const { peers } = ring
     const wake = (): void => void (this.idleUntil = 0)
