@@ -58,6 +58,11 @@ t.test('an interval keeps its pace through both changes', async (t) => {
   }
 })
 
+t.test('a plus sign requires both the day of the month and the day of the week', async (t) => {
+  const next = nextTime(timingOf('0 0 1-7 * +MON'), Date.parse('2027-01-05T00:00Z'))
+  t.equal(next, Date.parse('2027-02-01T00:00Z'))
+})
+
 t.test('the latest of millions of missed times is found without visiting them', async (t) => {
   const [first, until] = ['2027-01-01T00:00Z', '2037-06-05T04:03:02.500Z'].map(Date.parse)
   t.equal(latestTime(timingOf('* * * * * *'), first, until), until - 500)
@@ -106,6 +111,7 @@ t.test('a mistake is rejected when the schedule is declared', async (t) => {
       [() => declare('a', '2099-01-01T00:00:00'), /expected a cron expression/],
       [() => declare('a', undefined), /expected a cron expression/],
       [() => declare('a', '0 0 30 2 *'), /whose date exists/],
+      [() => declare('a', '0 0 1-7 * MON'), /is ambiguous.*\+MON/],
       [() => declare('a', '@daily', { timezone: 'Berlin' }), /expected a timezone/],
       [() => declare('a', '30 23 * * *', { timezone: 'America/Nuuk' }), /choose another hour/],
       [() => declare('a', '@daily', { timeZone: 'UTC' }), /did you mean timezone/],
@@ -116,5 +122,7 @@ t.test('a mistake is rejected when the schedule is declared', async (t) => {
       t.throws(mistake, { code: 'BAD_OPTION', message })
     }
     t.doesNotThrow(() => declare('a', '30 * * * *', { timezone: 'America/Nuuk' }))
+    t.doesNotThrow(() => declare('b', '0 0 1-7 * +MON'))
+    t.doesNotThrow(() => declare('c', '0 0 * * MON'))
   })
 })
