@@ -121,6 +121,23 @@ t.test('a misspelt name is no success', async (t) => {
   for (const line of ['state colour', 'unset colour']) t.match(await gyre(line), /^0 /)
 })
 
+t.test('a rule for a group without tasks is no success', async (t) => {
+  const { members, gyre } = await start(t, 1)
+  const store = memoryStore({ minMembers: 1 })
+  const options = { store, env: new Site(), ring: { slots: 4 }, taskGroup: (key) => key }
+  const jobs = entities(members[0], 'jobs', Job, options)
+  await jobs.get('acme').submit()
+  await until(async () => (await jobs.get('acme').status()) === 'failed')
+  for (const verb of ['pause', 'limit --running 1']) {
+    const command = `tasks ${verb} jobs --group`
+    t.match(await gyre(`${command} amce`), /^1 .*no task was found in the group "amce"/s, verb)
+    t.match(await gyre(`${command} acme`), /^0 /, 'a task that only the store knows suffices')
+    t.match(await gyre(`${command} new --allow-unknown-name`), /^0 /)
+  }
+  for (const line of ['resume jobs', 'limit jobs --running default'])
+    t.match(await gyre(`tasks ${line} --group amce`), /^0 /, 'the rule can be removed')
+})
+
 t.test('a query fails if any handler fails', async (t) => {
   const { members, gyre, post } = await start(t, 2)
   members[0].handle('ping', () => Buffer.from('pong'))

@@ -16,7 +16,7 @@ export const TASKS_HELP: string = `gyre tasks — operate on the tasks of an ent
 ${CONNECTION_HELP}
   --token-file FILE     File with the admin token. Required.
   --name NAME           Select only the tasks with this name.
-  --allow-unknown-name  Accept a name that the class does not declare yet (pause, limit).
+  --allow-unknown-name  Accept an undeclared name, or a group without tasks (pause, limit).
   --group GROUP         Select only the tasks of this group.
   --reason TEXT         Explain the rule in the status (pause, limit).
   --running COUNT       Maximum number of running tasks, "unlimited" or "default" (limit).
@@ -27,7 +27,8 @@ ${CONNECTION_HELP}
   --json                Print JSON instead of text, with one object per line.
 
 'pause', 'resume' and 'limit' print all rules of the type. If a host has not confirmed the change, they
-name that host and exit with 1, although the change is stored.
+name that host and exit with 1, although the change is stored. 'pause' and 'limit' also do so if the
+group has no tasks, because it is then probably misspelt.
 
 It is safe to repeat an interrupted 'retry' or 'cancel'. Both exit with 1 if a selected task might not
 have changed, and 'cancel' also does so if a callback has not been committed. They and 'list' fail

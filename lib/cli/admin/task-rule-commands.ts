@@ -3,6 +3,7 @@ import { LITERAL_STAR, RATE_UNITS, describeRule } from '../../base/task-rule-tex
 import type { TaskRules } from '../../entities/index.js'
 import { UsageError, formatDuration } from '../../terminal/index.js'
 import type { Subcommand, SubcommandContext } from './subcommands.js'
+import { hasTasksIn } from './task-selection-commands.js'
 
 const TEXT = { type: 'string' } as const
 export const RULE_FLAGS: Readonly<
@@ -64,6 +65,15 @@ async function change(
   })
   if (verb === 'resume' && !result.isChanged && result.rules.some(({ paused }) => paused))
     problems.push('nothing was resumed; pass the same --name and --group as for the pause')
+  // Any string can be a group, so only its tasks can confirm the spelling. The search can be slow, and
+  // therefore follows the change. The numbers of a rule omit the tasks that wait for a retry.
+  const rule = result.rules.find((one) => one.name === name && one.group === group)
+  const isIdle = rule?.since !== undefined && rule.waitingTasks + rule.runningTasks === 0
+  const mustExist = verb !== 'resume' && !allowUnknownName && group !== undefined
+  if (mustExist && isIdle && !(await hasTasksIn({ admin, terminal }, type, group))) {
+    const advice = 'remove the rule if the group is misspelt, or pass --allow-unknown-name'
+    problems.push(`the rule is stored, but no task was found in the group "${group}"; ${advice}`)
+  }
   for (const problem of problems) terminal.err(printable(problem))
   return problems.length > 0 ? 1 : 0
 }

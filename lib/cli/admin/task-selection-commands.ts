@@ -109,6 +109,16 @@ function reportOf(type: string, verb: Verb, dryRun: boolean, result: TaskChangeR
   ]
 }
 
+/** Returns whether any stored task is in a group. It returns false if the search is interrupted. */
+export async function hasTasksIn(
+  { admin, terminal }: Pick<Context, 'admin' | 'terminal'>,
+  type: string,
+  group: string,
+): Promise<boolean> {
+  const first = await listTasks(endpointOf(admin, type, terminal.interrupted), { group }).next()
+  return !first.done
+}
+
 /** A listing ends early once `interrupted` has been aborted, and fails if its name seems misspelt. */
 function endpointOf(admin: AdminClient, type: string, interrupted?: AbortSignal): TaskEndpoint {
   let hasFoundTasks = false

@@ -86,7 +86,7 @@ t.test(
     for (const flags of ['', ' --rate 10', ' --rate 1/d', ' --running many'])
       t.match(await gyre(`tasks limit hooks${flags}`), /^64 /)
     t.match(await gyre('tasks limit hooks --running 0'), /^[^0].*pause the tasks instead/)
-    t.match(await gyre('tasks pause hooks --group *'), /^0 .*"\*" is not a wildcard/s)
+    t.match(await gyre('tasks pause hooks --group *'), /^1 .*"\*" is not a wildcard/s)
     t.notMatch(await gyre('tasks resume hooks --group *'), /wildcard/)
     t.match(await gyre('tasks resume hooks --json'), /^0 \{"rules":\[\{"group":"acme"/)
     await until(() => startsAfter(pausedAt).filter((key) => key.startsWith('zenith')).length === 20)
