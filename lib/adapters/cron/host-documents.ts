@@ -141,7 +141,8 @@ export class HostDocuments<T> {
     const peer = this.peerOf(from, message.instance)
     if (message.revision > peer.revision) {
       peer.revision = message.revision
-      peer.document = this.all.find((one) => consistsOf(one, message.entries)) ?? new Map(message.entries)
+      peer.document =
+        this.all.find((one) => consistsOf(one, message.entries)) ?? new Map(message.entries)
       this.deps.changed()
     }
     return message

@@ -58,11 +58,14 @@ export function checkTiming(context: string, timing: Timing): void {
     throw expect("a cron expression such as '0 3 * * *'", expression, errorMessage(error))
   }
   if (first === Infinity) throw expect('a cron expression whose date exists', expression)
-  const { hour, starDOM, starDOW, useAndLogic } = new CronPattern(expression, undefined, { mode: MODE })
+  const { hour, starDOM, starDOW, useAndLogic } = new CronPattern(expression, undefined, {
+    mode: MODE,
+  })
   // Unix cron and croner run such a job if either field matches, but node-cron only if both do.
   if (!starDOM && !starDOW && !useAndLogic) {
     const problem = `${formatValue(expression)} is ambiguous, because it restricts both the day of the month and the day of the week`
-    const advice = "to require both, put + before the day of the week, as in '0 0 1-7 * +MON'; to run on either day, declare two schedules"
+    const advice =
+      "to require both, put + before the day of the week, as in '0 0 1-7 * +MON'; to run on either day, declare two schedules"
     throw badOption(`${context}: ${problem}; ${advice}`)
   }
   if (LATE_GAP_ZONES.test(timezone) && hour[23] && hour.includes(0)) {

@@ -230,7 +230,8 @@ t.test('a job runs only where it is declared, whoever owns its schedule', async 
 })
 
 t.test('a job runs on the only member that declares it, although it owns no slot', async (t) => {
-  const release = (index) => (index === 2 ? { job: every(5) } : { other: { expression: '@yearly' } })
+  const release = (index) =>
+    index === 2 ? { job: every(5) } : { other: { expression: '@yearly' } }
   await withFleet({}, release, async (fleet, world) => {
     world.node(2).run(() => world.node(2).cluster.setTraits({ weight: 0.001 }))
     await world.until(() => fleet.type(2).ring.owned.length === 0, 30_000)
