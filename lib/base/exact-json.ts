@@ -48,9 +48,9 @@ export function encodeJson(value: unknown, isState: boolean = false): string {
  * A property that is undefined is allowed, because it reads the same once it has been omitted.
  */
 function inspect(value: unknown, parents: object[], isState: boolean): boolean {
-  if (typeof value === 'string' || typeof value === 'boolean' || value === null) return false
+  if (value === null || isExactScalar(value)) return false
   if (typeof value === 'number') {
-    if (Number.isFinite(value)) return Object.is(value, -0)
+    if (Object.is(value, -0)) return true
     throw notJson(String(value))
   }
   if (typeof value !== 'object') {
@@ -66,6 +66,12 @@ function inspect(value: unknown, parents: object[], isState: boolean): boolean {
   return isSigned
 }
 
+/** Returns whether a value is a string, boolean or number that `JSON.stringify` preserves. */
+function isExactScalar(value: unknown): boolean {
+  if (typeof value === 'number') return Number.isFinite(value) && !Object.is(value, -0)
+  return typeof value === 'string' || typeof value === 'boolean'
+}
+
 function inspectItems(items: unknown[], parents: object[], isState: boolean): boolean {
   let isSigned = false
   for (let at = 0; at < items.length; at++)
@@ -78,9 +84,11 @@ function inspectProperties(value: object, parents: object[], isState: boolean): 
   let isSigned = false
   // V8 reads the properties in this form of loop without looking up their names.
   for (const name in value) {
+    const child = (value as Record<string, unknown>)[name]
+    // A numeric key needs a lookup, so the second lookup is skipped where its result does not matter.
+    if (child === undefined || isExactScalar(child)) continue
     const isOwn = Object.prototype.hasOwnProperty.call(value, name)
-    const child = isOwn && (value as Record<string, unknown>)[name]
-    if (child !== undefined && inspectAt(name, child, parents, isState)) isSigned = true
+    if (isOwn && inspectAt(name, child, parents, isState)) isSigned = true
   }
   return isSigned
 }
