@@ -10,7 +10,8 @@ const CHANGES = [
 ]
 
 t.setTimeout(300_000)
-t.jobs = CHANGES.length
+// Each service needs up to half of a core, and members that are starved of CPU time fail requests.
+t.jobs = 2
 for (const [change, layer, builds] of CHANGES) {
   const title = `${change} ${nameOf(PREVIOUS_RELEASE)} fails no ${layer} request with handlers of 2 s`
   t.test(title, { timeout: 300_000 }, (t) =>

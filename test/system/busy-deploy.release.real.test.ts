@@ -21,8 +21,9 @@ const SERVICES = {
   },
 }
 
-t.setTimeout(600_000)
-t.jobs = Object.keys(SERVICES).length
+t.setTimeout(1_200_000)
+// Each service needs up to half of a core, and members that are starved of CPU time fail requests.
+t.jobs = 2
 for (const [name, service] of Object.entries(SERVICES)) {
   const title = `a rolling restart with ${name} fails no request and loses no state`
   t.test(title, { timeout: 600_000 }, (t) => checkRollingRestart(t, service))
