@@ -156,7 +156,7 @@ export class RingLeaver {
   }
 
   /** A request of the server may be awaiting `ring.leave()`, so no delay applies to such a ring. */
-  private isDelayed(opened?: LeavableRing): boolean {
+  isDelayed(opened?: LeavableRing): boolean {
     const isExempt = opened !== undefined && (opened.isLeaveAwaited || opened.ring.closed)
     return this.isLeavingAll && this.delays.size > 0 && !isExempt && !this.deps.isClosed()
   }

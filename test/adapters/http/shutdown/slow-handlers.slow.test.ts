@@ -6,6 +6,7 @@ import {
   httpOnRing,
   pathPart,
 } from '../../../../lib/adapters/http/index.js'
+import { Entity, entities, memoryStore } from '../../../../lib/entities/index.js'
 import { outcomeOf } from '../../../cluster/rings/requests.js'
 import { leaveAndExit, query } from '../../../cluster/rings/slow-code.js'
 import { SLOWEST_MS, withSlowRing } from '../../../cluster/rings/slow-ring.js'
@@ -49,6 +50,38 @@ for (const addressOf of [undefined, ({ id }) => `${id}:80`]) {
         visits.push(visit(1, `${own}/${SLOWEST_MS}`))
         await stopped
         t.same([await Promise.all(visits), faults], [Array(5).fill('done'), []])
+      })
+    },
+  )
+
+  t.test(
+    `a slow request can call entities during a stop ${addressOf ? 'with' : 'without'} addressOf`,
+    (t) => {
+      class Counter extends Entity {
+        state = { count: 0 }
+        add() {
+          return ++this.state.count
+        }
+      }
+      function setUp(ring, cluster) {
+        const counters = entities(cluster, 'counters', Counter, { store: memoryStore() })
+        const handle = async ({ url }, response) => {
+          await query(Number(url.slice(1)))
+          response.end(
+            `${await counters
+              .get('k')
+              .add()
+              .catch(({ code }) => code)}`,
+          )
+        }
+        const options = { keyOf: () => undefined, tls: addressOf && false, addressOf }
+        return gracefulStop(cluster, createServer(httpOnRing(ring, options, handle)).listen(80))
+      }
+      return withSlowRing({ setUp }, async ({ world, parts, faults }) => {
+        const visits = [3_000, 7_000, 9_500].map((ms) => visit(0, ms))
+        await world.sleep(100)
+        await world.node(0).run(parts[0])
+        t.same([await Promise.all(visits), faults], [['1', '2', '3'], []])
       })
     },
   )
