@@ -1,4 +1,5 @@
 import { GyreError } from './error.js'
+import { ReplyReserve } from './reply-reserve.js'
 
 /** The fewest concurrent runs that reveal anything about a queue. */
 const MIN_AHEAD = 4
@@ -9,14 +10,19 @@ const MIN_DOUBLINGS = 2
 const ORDER = { min: 12, max: 32, penalty: 8 }
 /** A run that overtakes within this time has bypassed the queue, as a cache hit does. */
 const BYPASS_MS = 10
-/** The share of a caller's remaining time that the expected duration may take. */
-const USABLE_SHARE = 0.85
+/**
+ * Each run that bypasses the queue admits this many runs beyond the limit. The credit therefore lasts for as
+ * long as most runs bypass the queue, and a refusal would mostly fail requests that can succeed.
+ */
+const CREDIT = { perBypass: 2, max: 32 }
+/** The share of its timeout that a run may take in an overload. It is large because it includes the work. */
+const OVERLOAD_SHARE = 0.85
 const SMOOTHING = 1 / 16
 
 export const QUEUE_TOO_LONG =
   'the handler would not finish in time, because earlier requests are queued in something that it awaits'
 
-/** Refuses a request for which a `HiddenQueue` has no room. A ring retries that request. */
+/** Refuses a request for which a `HiddenQueue` has no room. */
 export class QueueTooLongError extends GyreError {
   constructor() {
     super('BUSY', QUEUE_TOO_LONG)
@@ -48,6 +54,8 @@ export class HiddenQueue {
   /** The run with which the next doubling or halving is compared. */
   private reference: { readonly ahead: number; readonly durationMs: number } | undefined
   private msPerRun = 0
+  private credit = 0
+  private readonly reserve = new ReplyReserve(OVERLOAD_SHARE)
   /** The prediction expires if no run finishes, so that runs that hang cannot close a handler for good. */
   private validUntil = -Infinity
 
@@ -56,10 +64,20 @@ export class HiddenQueue {
     return this.doublings >= MIN_DOUBLINGS && this.order >= ORDER.min
   }
 
-  /** Returns whether a run that starts now can be expected to finish before `endsAt`. */
-  hasRoom(now: number, endsAt: number): boolean {
+  /** Returns whether a run may start now, because it can be expected to finish before `endsAt`. */
+  admit(now: number, endsAt: number): boolean {
     if (!this.isEvident || now > this.validUntil) return true
-    return this.running * this.msPerRun <= USABLE_SHARE * Math.max(0, endsAt - now)
+    const timeoutMs = Math.max(0, endsAt - now)
+    const leftMs = timeoutMs - this.running * this.msPerRun
+    if (endsAt === Infinity || !this.reserve.isLate(now, leftMs, timeoutMs)) return true
+    if (this.credit === 0) return false
+    this.credit--
+    return true
+  }
+
+  /** Records a run that has not waited in the queue. */
+  bypassed(): void {
+    this.credit = Math.min(CREDIT.max, this.credit + CREDIT.perBypass)
   }
 
   begin(now: number): QueuedRun {
@@ -70,6 +88,7 @@ export class HiddenQueue {
     const durationMs = now - startedAt
     this.running--
     const hasOvertaken = 2 * (this.finished - finishedBefore) < ahead
+    if (hasOvertaken || durationMs < BYPASS_MS) this.bypassed()
     if (durationMs < BYPASS_MS && (hasOvertaken || !this.isEvident)) return
     this.finished++
     const order = this.order + (hasOvertaken ? -ORDER.penalty : 1)

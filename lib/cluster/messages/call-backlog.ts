@@ -1,6 +1,6 @@
 import { LATE_MS } from '../../base/overload-detector.js'
+import { ReplyReserve } from '../../base/reply-reserve.js'
 import type { Runtime } from '../../runtime/index.js'
-import { ReplyReserve } from './reply-reserve.js'
 
 /** The time for which calls may start before the sockets are read again. It is below that of `TcpStream`. */
 const SLICE_MS = 4
@@ -165,7 +165,7 @@ export class CallBacklog {
 
   private refuseIfLate(calls: Set<WaitingCall>, call: WaitingCall, now: number): boolean {
     const { endsAt, isAborted } = call.caller
-    if (!this.reserve.isLate(now, endsAt, endsAt - call.arrivedAt) && !isAborted) return false
+    if (!this.reserve.isLate(now, endsAt - now, endsAt - call.arrivedAt) && !isAborted) return false
     calls.delete(call)
     call.resolve(false)
     return true

@@ -62,9 +62,9 @@ export class HandlerLoad {
     return turn
   }
 
-  /** Returns false if a queue within the handler is too long for a deadline. */
+  /** Returns false if a queue within the handler is too long for a deadline. Call it once for each run. */
   hasRoom(endsAt: number): boolean {
-    return !this.queue.isEvident || this.queue.hasRoom(this.deps.runtime.now(), endsAt)
+    return !this.queue.isEvident || this.queue.admit(this.deps.runtime.now(), endsAt)
   }
 
   /** Like `hasRoom`, but also records a refusal. */
@@ -77,6 +77,11 @@ export class HandlerLoad {
   /** Records a request that had no room. */
   refused(cause: Cause, key: string = ''): void {
     this.waited(cause, key, true)
+  }
+
+  /** Records that the handler has returned its result immediately. */
+  returned(): void {
+    this.queue.bypassed()
   }
 
   /** Records that the handler has returned a promise. */

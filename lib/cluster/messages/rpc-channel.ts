@@ -2,6 +2,7 @@ import { once } from 'node:events'
 import { DeadlineTimer, type HasDeadline } from '../../base/deadline-timer.js'
 import { IntegerMap } from '../../base/integer-map.js'
 import { GyreError, assert } from '../../base/error.js'
+import { ReplyReserve } from '../../base/reply-reserve.js'
 import type { Stream } from '../../network/transport/index.js'
 import type { Call, LinkPart, Reply } from '../../membership/conversations/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
@@ -15,13 +16,12 @@ import {
   captureContext,
   isThenable,
 } from '../../runtime/index.js'
-import type { Caller } from './call-backlog.js'
+import { type Caller, WAITED_TOO_LONG } from './call-backlog.js'
 import type { Link } from './link.js'
 import { type LinkPeer, LinkLiveness, QUIET_MS, UNPROVEN_MS } from './link-liveness.js'
 import { MAX_ENVELOPE_BYTES, ENVELOPE_TOPIC, abortedError } from './message.js'
 import { NEVER_BLOCKED, type PeerSilence } from './peer-silence.js'
 import { errorOfReply } from './remote-error.js'
-import { ReplyReserve } from './reply-reserve.js'
 import type { ServedLinks } from './served-links.js'
 
 /**
@@ -316,7 +316,7 @@ export class RpcChannel {
       // A call that is withdrawn or late remains pending until its deadline.
       if (call === undefined || one.outgoing.progress?.isWithdrawn) continue
       const now = this.runtime.now()
-      if (this.reserve.isLate(now, call.endsAt, call.timeoutMs)) continue
+      if (this.reserve.isLate(now, call.endsAt - now, call.timeoutMs)) continue
       call.isSent = true
       this.send(one.id, { ...one.outgoing, timeoutMs: Math.max(1, call.endsAt - now) })
     }
@@ -532,6 +532,9 @@ export class RpcChannel {
   }
 
   private answer(reply: Reply): void {
+    // The peer's refusals free so many places that no call may become late in this channel's own queue.
+    const late = reply.reason === WAITED_TOO_LONG ? this.waiting.get(reply.id) : undefined
+    if (late !== undefined) this.reserve.raise(this.lastReceivedAt, late.timeoutMs)
     const waiting = this.end(reply.id, this.lastReceivedAt)
     if (reply.failure === '') waiting?.resolve(reply.body)
     else waiting?.reject(errorOfReply(reply, `${this.peer}: `))

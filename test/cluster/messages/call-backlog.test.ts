@@ -1,7 +1,7 @@
 import t from 'tap'
+import { ReplyReserve } from '../../../lib/base/reply-reserve.js'
 import { CallBacklog } from '../../../lib/cluster/messages/call-backlog.js'
 import { OverloadReporter } from '../../../lib/cluster/messages/overload-reporter.js'
-import { ReplyReserve } from '../../../lib/cluster/messages/reply-reserve.js'
 
 /** An event loop whose clock only handlers and timers advance. */
 function rig() {
@@ -92,13 +92,13 @@ t.test('the excess of a burst is refused before its deadline', async (t) => {
   t.ok([...loop.started, ...loop.refused].every(({ leftMs }) => leftMs >= 140))
 })
 
-t.test('a lasting overload leaves the handlers half of the timeout, and is reported', async (t) => {
+t.test('a lasting overload limits the wait to a sixth of the timeout, and is reported', async (t) => {
   const { loop, call, turn } = rig()
   for (let sent = 0; loop.now < 15_000; await turn()) {
     while (sent <= loop.now / 10) call(sent++, 50)
   }
   t.ok(loop.started.length >= 300)
-  t.ok(loop.started.slice(-50).every(({ leftMs }) => leftMs >= 2_500))
+  t.ok(loop.started.slice(-50).every(({ leftMs }) => leftMs >= 4_166))
   t.match(loop.report().problems, [
     { message: 'the handler is overloaded, and its calls wait for the CPU' },
   ])
@@ -106,8 +106,20 @@ t.test('a lasting overload leaves the handlers half of the timeout, and is repor
 
 t.test('late calls with a short timeout do not shorten the wait of other calls', async (t) => {
   const reserve = new ReplyReserve()
-  for (const step of range(20)) t.ok(reserve.isLate(300 * step, 300 * step + 10, 100))
-  t.notOk(reserve.isLate(6_000, 6_250, 5_000))
+  for (const step of range(20)) t.ok(reserve.isLate(300 * step, 10, 100))
+  t.notOk(reserve.isLate(5_700, 250, 5_000))
+})
+
+t.test('after an overload, regular batches that fit into their timeout succeed', async (t) => {
+  const { loop, call, drain } = rig()
+  const batch = async (size) => {
+    for (const index of range(size)) call(index, 10, { timeoutMs: 1_000 })
+    await drain()
+    loop.now += 300
+    return loop.refused.splice(0).length
+  }
+  t.ok((await batch(200)) > 0)
+  t.same([await batch(70), await batch(70)], [0, 0])
 })
 
 t.test('a cancellation that follows a stall overtakes its call', async (t) => {

@@ -20,20 +20,20 @@ function newPool() {
 const PATHS = {
   'route "work" of ring "jobs"'(cluster, work) {
     const route = cluster.ring('jobs', { slots: 8 }).route('work')
-    route.handle(work)
+    route.handle(({ key }) => work(key))
     return (key) => route.forward(key, null)
   },
   'topic "work"'(cluster, work) {
     const topic = cluster.topic('work')
-    topic.handle(work)
-    return () => topic.request('node-1', null)
+    topic.handle(({ body }) => work(body))
+    return (key) => topic.request('node-1', key)
   },
   'route "cache-get" of ring "jobs"'(cluster, load) {
-    return cacheOnRing(cluster.ring('jobs', { slots: 8 }), { load }).get
+    return cacheOnRing(cluster.ring('jobs', { slots: 8 }), { load, copyMs: 0 }).get
   },
   'the HTTP handler of ring "jobs"'(cluster, work) {
     const options = { keyOf: pathPart(1), timeoutMs: 5_000 }
-    const handle = async (_request, response) => response.end(await work())
+    const handle = async ({ url }, response) => response.end(await work(url.slice(1)))
     createServer(httpOnRing(cluster.ring('jobs', { slots: 8 }), options, handle)).listen(8080)
     return async (key) => {
       const signal = AbortSignal.timeout(5_000)
@@ -53,8 +53,8 @@ function withPath(open, work, test) {
   return simulate({ nodes: 2, seed: 1, program }, async (world) => {
     await world.sleep(5_000)
     let keys = 0
-    const send = () =>
-      sends[0](`${keys++}`).then(
+    const send = (key = `${keys++}`) =>
+      sends[0](key).then(
         () => true,
         () => false,
       )
@@ -63,8 +63,8 @@ function withPath(open, work, test) {
 }
 
 for (const [subject, open] of Object.entries(PATHS)) {
-  // A ring retries each refused request, which takes long to simulate.
-  const times = subject.startsWith('topic') ? 10 : 3
+  // HTTP takes long to simulate.
+  const times = subject.includes('HTTP') ? 3 : 10
   t.test(`${subject} keeps a pool useful under ${times} times its capacity`, (t) => {
     return withPath(open, newPool(), async (world, send, owner) => {
       // The first second fills the pool's queue, before that queue is evident.
@@ -92,11 +92,28 @@ for (const [subject, open] of Object.entries(PATHS)) {
       async (world, send) => {
         t.ok(await send())
         world.stall(1, 5_500)
-        t.same(await Promise.all(range(5).map(send)), Array(5).fill(false))
+        t.same(await Promise.all(range(5).map(() => send())), Array(5).fill(false))
         await world.sleep(10_000)
         t.equal(runs, 1)
       },
     )
+  })
+}
+
+for (const [subject, open] of Object.entries(PATHS)) {
+  t.test(`${subject} keeps serving a majority that does not need its full pool`, (t) => {
+    const query = newPool()
+    const work = (key) => (key === 'hit' ? undefined : query())
+    return withPath(open, work, async (world, send) => {
+      t.ok(await send('hit'))
+      const hits = []
+      for (const _ of range(150)) {
+        void send()
+        hits.push(send('hit'), send('hit'))
+        await world.sleep(15)
+      }
+      t.notOk((await Promise.all(hits)).includes(false))
+    })
   })
 }
 
@@ -111,7 +128,7 @@ function refusedShare(perSecondAt, endOf, timeoutMs) {
       runs.removeFirst()
     }
     for (due += perSecondAt(now) / 1_000; due >= 1; due--, sent++) {
-      if (!queue.hasRoom(now, now + timeoutMs)) refused++
+      if (!queue.admit(now, now + timeoutMs)) refused++
       else {
         const endsAt = now + endOf(random, now)
         runs.add({ endsAt, run: queue.begin(now) }, endsAt)
@@ -165,7 +182,7 @@ t.test(
 t.test('a pool that finishes each batch within the timeout refuses nothing', async (t) => {
   let freeAt = 0
   const query = (_random, now) => (freeAt = Math.max(freeAt, now) + 10) - now
-  const batches = (now) => (now % 10_000 < 450 ? 1_000 : 0)
+  const batches = (now) => (now % 10_000 < 520 ? 1_000 : 0)
   t.equal(refusedShare(batches, query, 5_000), 0)
 })
 
@@ -173,6 +190,6 @@ t.test('runs that hang do not close a handler for good', async (t) => {
   const queue = new HiddenQueue()
   const runs = range(1_000).map(() => queue.begin(0))
   for (const [index, run] of runs.slice(0, 50).entries()) queue.end(20 * (index + 1), run)
-  t.notOk(queue.hasRoom(1_000, 6_000))
-  t.ok(queue.hasRoom(3_000, 8_000))
+  t.notOk(queue.admit(1_000, 6_000))
+  t.ok(queue.admit(3_000, 8_000))
 })
