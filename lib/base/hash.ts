@@ -1,10 +1,14 @@
-import { utf8Length, utf8Write } from './utf8.js'
+import { utf8Write } from './utf8.js'
+
+/** Allocating the bytes of a short string would cost more than hashing them. */
+const SCRATCH = new Uint8Array(1_024)
 
 /** Hashes the UTF-8 encoding of a string with `hash32`. */
 export function hash32String(text: string, seed: number): number {
-  const bytes = new Uint8Array(utf8Length(text))
-  utf8Write(text, bytes, 0)
-  return hash32(bytes, 0, bytes.length, seed)
+  // A code unit takes at most three bytes, except that a lone surrogate at the end takes four.
+  const size = 3 * text.length + 1
+  const bytes = size <= SCRATCH.length ? SCRATCH : new Uint8Array(size)
+  return hash32(bytes, 0, utf8Write(text, bytes, 0), seed)
 }
 
 /**

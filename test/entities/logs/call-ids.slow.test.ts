@@ -63,6 +63,17 @@ t.test('testEntity remembers ids', async (t) => {
   t.same(await pad({ call }, 0, 40), numbers(1, 41))
 })
 
+t.test('the arguments of a custom codec can contain a lone surrogate', async (t) => {
+  const codec = {
+    stringify: (value) => JSON.stringify(value).replace('\\ud800', '\ud800'),
+    parse: JSON.parse,
+  }
+  const { entities: meters } = testEntity(Meter, { codec })
+  const note = (text: string) => meters.get('test', { callId: 'a' }).note(text)
+  t.equal(await note('\ud800'), await note('\ud800'))
+  await t.rejects(note('\ufffd'), { code: 'CALL_ID_REUSED' })
+})
+
 t.test('ids outlive the destruction of their entity, which no listing shows', (t) =>
   withMeters(async (scene) => {
     const { call, restart } = scene
