@@ -30,13 +30,14 @@ import type { PageStore } from './page-store.js'
 /** With its hash of 32 bits, a prefix leads to a wrong page in one of 1,000 searches among four million ids. */
 const PREFIX_LENGTH = 6
 const SEPARATOR = ','
-/** The page numbers that fit into a number beside a hash. */
-const PAGE_NUMBERS = 2 ** 21
 /** Limits the blocks that one commit adds to a record, to about half of what its logs may have pending. */
-const MAX_STEPS = 8
+const MAX_BLOCKS = 32
 
-/** The items of a block in ascending order, each as its hash and the low bits of its page number. */
-export type Block = Float64Array
+/**
+ * The first fifth is a Bloom filter, so most searches read a single word of a block. The rest consists
+ * of the hash of each item, followed by the low 32 bits of its page number.
+ */
+export type Block = Int32Array
 
 /** A page of the calls that is not indexed yet, or a block of the index. Both are read as a block. */
 export interface BlockAddress {
@@ -44,38 +45,31 @@ export interface BlockAddress {
   readonly number: number
 }
 
-/** Returns the blocks that could name an id with this hash. */
-export function blocksFor(logs: StoredLogs, calls: CallLog, hash: number): BlockAddress[] {
-  const blocks: BlockAddress[] = []
-  for (let number = firstUnindexedPage(calls); number < calls.to; number++)
-    blocks.push({ log: calls, number })
+/** Visits the blocks that could name an id with this hash. */
+export function forEachBlock(
+  logs: StoredLogs,
+  calls: CallLog,
+  hash: number,
+  visit: (log: StoredLog, number: number) => void,
+): void {
+  for (let number = firstUnindexedPage(calls); number < calls.to; number++) visit(calls, number)
   indexOf(logs).forEach((log, level) => {
-    const first = log.start + blockOf(hash, level)
-    log.ends?.forEach((end, segment) => {
-      if (end > calls.from) blocks.push({ log, number: first + segment * blocksAt(level) })
-    })
+    let number = log.start + blockOf(hash, level)
+    for (const end of log.ends ?? []) {
+      if (end > calls.from) visit(log, number)
+      number += blocksAt(level)
+    }
   })
-  return blocks
 }
 
 /** Adds the pages that a block names for an id with this hash to `numbers`. */
-export function findPages(
-  block: Block,
-  { from, to }: CallLog,
-  hash: number,
-  numbers: number[],
-): void {
-  const first = hash * PAGE_NUMBERS
-  const last = block.length - 1
-  if (last < 0 || block[last] < first) return
-  // Hashes are spread evenly, so an interpolation lands within a few items.
-  let at =
-    first <= block[0] ? 0 : Math.floor((last * (first - block[0])) / (block[last] - block[0]))
-  while (at > 0 && block[at - 1] >= first) at--
-  while (block[at] < first) at++
-  for (; at <= last && block[at] < first + PAGE_NUMBERS; at++) {
-    for (let number = block[at] - first; number < to; number += PAGE_NUMBERS)
-      if (number >= from) numbers.push(number)
+export function findPages(block: Block, calls: CallLog, hash: number, numbers: number[]): void {
+  const bits = filterBitsOf(hash)
+  if ((block[filterWordOf(block, hash)] & bits) !== bits) return
+  for (let at = filterLengthOf(block); at < block.length; at += 2) {
+    if (block[at] !== hash) continue
+    const number = calls.from + ((block[at + 1] - calls.from) >>> 0)
+    if (number < calls.to) numbers.push(number)
   }
 }
 
@@ -93,9 +87,29 @@ export function blockOfPage(entries: readonly string[], number: number): Block {
 }
 
 function blockWith(items: readonly string[]): Block {
-  return new Float64Array(
-    items.map((item) => hashOf(item) * PAGE_NUMBERS + (pageOf(item) % PAGE_NUMBERS)),
-  ).toSorted()
+  const block = new Int32Array(Math.ceil(2.5 * items.length))
+  let at = filterLengthOf(block)
+  for (const item of items) {
+    const hash = hashOf(item)
+    block[filterWordOf(block, hash)] |= filterBitsOf(hash)
+    block[at++] = hash
+    block[at++] = pageOf(item)
+  }
+  return block
+}
+
+function filterLengthOf(block: Block): number {
+  return Math.ceil(block.length / 5)
+}
+
+/** The items of a block share the leading bits of their hashes, so the low bits select the word. */
+function filterWordOf(block: Block, hash: number): number {
+  return ((hash & 0xfff) * filterLengthOf(block)) >>> 12
+}
+
+/** A shift uses only the lowest five bits of its count. */
+function filterBitsOf(hash: number): number {
+  return (1 << (hash >>> 12)) | (1 << (hash >>> 17)) | (1 << (hash >>> 22))
 }
 
 /** An item is the start of an id, followed by the number of its page in base 36. */
@@ -135,18 +149,21 @@ export async function extendIndex(
   confirmed: StoredLogs,
   progress: (change: LogsChange) => void,
 ): Promise<void> {
+  // A round that writes blocks must not wait for loads, because every commit until its end carries them.
+  if (indexOf(confirmed).some(({ tail }) => tail.length > 0)) return
   let logs = confirmed
   for (
-    let steps = 0, level;
-    steps < MAX_STEPS && (level = levelToExtend(logs)) !== undefined;
-    steps++
+    let added = 0, level;
+    added < MAX_BLOCKS && (level = levelToExtend(logs)) !== undefined;
+    added += level === 0 ? 1 : FAN_OUT
   ) {
     const calls = callLogOf(logs) as CallLog
     const name = indexName(level)
     const position = endOf(logs[name] ?? emptyLog())
     const read: ReadItems = async (addresses) => {
       const blocks = await Promise.all(addresses.map((one) => loadItems(pages, key, calls, one)))
-      return blocks.flat().filter((item) => pageOf(item) >= calls.from)
+      // `flat` is much slower than `concat`.
+      return ([] as string[]).concat(...blocks).filter((item) => pageOf(item) >= calls.from)
     }
     const step = await (level === 0
       ? indexPages(calls, read)
@@ -230,7 +247,7 @@ function withoutSegments(log: IndexLog, level: number, count: number): IndexLog 
 
 /** The leading bits of the hash select the block, so the ids of a block spread over adjacent blocks of the next level. */
 function blockOf(hash: number, level: number): number {
-  return Math.floor((hash / 2 ** 32) * blocksAt(level))
+  return Math.floor(((hash >>> 0) / 2 ** 32) * blocksAt(level))
 }
 
 /** Returns the number of blocks in a segment. The operator `**` would be slower. */
@@ -239,7 +256,7 @@ function blocksAt(level: number): number {
 }
 
 export function hashOf(id: string): number {
-  return hash32String(id.slice(0, PREFIX_LENGTH), 0) >>> 0
+  return hash32String(id.slice(0, PREFIX_LENGTH), 0) | 0
 }
 
 function pageOf(item: string): number {

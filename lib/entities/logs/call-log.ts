@@ -6,6 +6,7 @@ import { type Failure, withoutStacks } from '../calls/failure.js'
 import { OTHER_ARGUMENTS } from '../records/receipts.js'
 import {
   CALLS,
+  CALL_PAGES_PER_ROUND,
   CALL_PAGE_LENGTH,
   type CallLog,
   callLogOf,
@@ -38,6 +39,7 @@ const KIND = { call: ':', read: '?' } as const
 const FAILURE_MARK = '!'
 /** Expired entries stay for this share of their lifetime, so that one write removes many of them. */
 const TRIM_DELAY_SHARE = 1 / 24
+const MAX_REMOVED_PAGES = 2 * CALL_PAGES_PER_ROUND
 
 /** What an entity remembers about a call that has an id. */
 interface FinishedCall {
@@ -129,16 +131,20 @@ export async function removeExpiredCalls(
   }
   // If all entries have expired, the logs are dropped without reading their pages.
   const end = log.expiresAt > wallMs ? log.to : log.from
-  for (let number = log.from, loaded = 0; number < end; number++) {
-    const page = await pages.load(key, log.id, number)
-    if (page === undefined) continue
-    const expiresAt = Math.max(...page.entries.map(expiryOf))
-    if (expiresAt <= wallMs && ++loaded <= CONCURRENT_PAGES) continue
-    return changing((current) => ({
-      ...(withoutPagesBefore(current, number, endOfPage(page)) as CallLog),
-      start: Math.max(current.start, page.first),
-      trimAt: trimTimeOf(expiresAt, ttlMs),
-    }))
+  for (let first = log.from; first < end; first += CONCURRENT_PAGES) {
+    const length = Math.min(CONCURRENT_PAGES, end - first)
+    const loads = Array.from({ length }, (_, at) => pages.load(key, log.id, first + at))
+    for (const [at, page] of (await Promise.all(loads)).entries()) {
+      if (page === undefined) continue
+      const number = first + at
+      const expiresAt = Math.max(...page.entries.map(expiryOf))
+      if (expiresAt <= wallMs && number < log.from + MAX_REMOVED_PAGES) continue
+      return changing((current) => ({
+        ...(withoutPagesBefore(current, number, endOfPage(page)) as CallLog),
+        start: Math.max(current.start, page.first),
+        trimAt: trimTimeOf(expiresAt, ttlMs),
+      }))
+    }
   }
   const live = log.tail.findIndex((entry) => expiryOf(entry) > wallMs)
   const start = log.tailStart + (live < 0 ? log.tail.length : live)

@@ -6,8 +6,8 @@ import { type StoredLogs, endOf } from '../records/stored-logs.js'
 import type { BlockCache } from './block-cache.js'
 import {
   type BlockAddress,
-  blocksFor,
   findPages,
+  forEachBlock,
   hashOf,
   loadBlock,
   loadEntries,
@@ -62,11 +62,11 @@ export class CallSearch {
     const hash = hashOf(callId)
     const candidates: number[] = []
     const uncached: BlockAddress[] = []
-    for (const address of blocksFor(logs, calls, hash)) {
-      const block = cached.logs.get(address.log.id)?.get(address.number)
-      if (block === undefined) uncached.push(address)
+    forEachBlock(logs, calls, hash, (log, number) => {
+      const block = cached.logs.get(log.id)?.get(number)
+      if (block === undefined) uncached.push({ log, number })
       else findPages(block, calls, hash, candidates)
-    }
+    })
     if (candidates.length + uncached.length === 0) return
     this.isFinished = false
     const search = async (): Promise<void> => {

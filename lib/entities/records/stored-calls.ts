@@ -9,6 +9,11 @@ import type { StoredLog, StoredLogs } from './stored-logs.js'
 export const CALLS = 'gyre:calls'
 /** Every call to the entity reads and writes the tail, and PostgreSQL compresses a row from 2 kB. */
 export const CALL_PAGE_LENGTH = 2_048
+/**
+ * The most pages of calls that one round of background work writes. The rounds can index and remove
+ * more than that, so neither falls behind. If calls arrive faster, they wait for the tail to shrink.
+ */
+export const CALL_PAGES_PER_ROUND = 32
 /** How many pages form a segment of the first level of the index. */
 export const PAGES_PER_BLOCK = 16
 /** How many segments form a segment of the next level. */

@@ -6,7 +6,7 @@ import {
   hasTrimmedPage,
   wakeTimeOfLogs,
 } from '../records/stored-logs.js'
-import { CALLS, callLogOf, wakeTimeOfCalls } from '../records/stored-calls.js'
+import { CALLS, CALL_PAGES_PER_ROUND, callLogOf, wakeTimeOfCalls } from '../records/stored-calls.js'
 import { blockOfPage, extendIndex, withoutExpiredSegments } from '../logs/call-index.js'
 import { removeExpiredCalls } from '../logs/call-log.js'
 import {
@@ -27,7 +27,7 @@ import { type Pending, Worker, type WorkerContext } from './worker.js'
 const MAX_DELETED_PAGES = 256
 
 /** The pages of calls are small, so a round waits this long for this much work, which then shares requests. */
-const [BATCH_MS, BATCH_LENGTH] = [100, 16_384]
+const [BATCH_MS, BATCH_LENGTH] = [100, 8_192]
 
 /** The part of a `LogsChange` that concerns one log. */
 type Change = (current: StoredLog) => StoredLog
@@ -95,7 +95,7 @@ class PageWorker extends Worker<StoredLogs> {
   private async seal(name: string, log: StoredLog): Promise<void> {
     const { host, key } = this
     const { id, to } = log
-    const pages = fullPagesOf(log)
+    const pages = fullPagesOf(log).slice(0, name === CALLS ? CALL_PAGES_PER_ROUND : Infinity)
     if (pages.length === 0) return
     // The next call would otherwise wait for the load of these pages.
     if (name === CALLS)

@@ -153,6 +153,21 @@ for (const store of [undefined, memoryStore()]) {
   )
 }
 
+t.test('the index and the removal of ids keep up with a saturated entity', (t) =>
+  withMeters(
+    async (scene) => {
+      const { world, store } = scene
+      store.before = () => world.sleep(10)
+      await pad(scene, 0, 1_500)
+      const logs = scene.record('acme').logs
+      const { from, to } = logs['gyre:calls']
+      t.ok(to - from < 600, `${to - from} of ${to} pages remain`)
+      t.ok(logs['gyre:calls:0'].ends.length < 8, 'the segments have been merged')
+    },
+    { callIdTtlMs: 1_000 },
+  ),
+)
+
 t.test('the nested calls of a repeated id return their original results', (t) =>
   withMeters(async (scene) => {
     const { call, world } = scene
