@@ -8,17 +8,19 @@ import { built, nameOf, PREVIOUS_RELEASE } from './releases.js'
 const [OLD, NEW] = [built(PREVIOUS_RELEASE), process.cwd()]
 const release = nameOf(PREVIOUS_RELEASE)
 const settingsOf = (folder: string, name: string) => {
-  return { server: { system: 'sqlite', address: join(folder, name) }, timeoutMs: 5_000 }
+  return { server: { system: 'sqlite', address: join(folder, name) } }
 }
 
 t.jobs = 2
 
 t.test(`an owner of ${release} refuses a call with an id`, { skip: noSqlite }, async (t) => {
-  const [old, next] = await startMeters(t, settingsOf(t.testdir(), 'data.db'), [OLD, NEW])
+  // Unlike timeoutMs, this limit awaits the response to an attempt in flight, and so knows its effect.
+  const settings = { ...settingsOf(t.testdir(), 'data.db'), maxWaitMs: 5_000 }
+  const [old, next] = await startMeters(t, settings, [OLD, NEW])
   let key = 0
   while (!(await old.run('owns', `${key}`))) key++
   const call = () => next.run('call', `${key}`, 'a', 'record')
-  await t.rejects(call(), { code: 'DEADLINE', message: /needs a newer gyre/ })
+  await t.rejects(call(), { code: 'BUSY', message: /has not taken effect.*needs a newer gyre/ })
   t.equal(await next.run('call', `${key}`, '', 'total'), 0)
   const waiting = call()
   await old.run('leave')

@@ -4,7 +4,7 @@ import { connect } from '../../../bench/entities/connect.js'
 import { serveCommands } from '../../support/serve-commands.js'
 
 const [folder, settings] = process.argv.slice(2)
-const { server, seeds, timeoutMs } = JSON.parse(settings)
+const { server, seeds, maxWaitMs } = JSON.parse(settings)
 const gyre = await loadBuild(folder)
 
 class Meter extends gyre.Entity {
@@ -28,7 +28,8 @@ class Meter extends gyre.Entity {
 const cluster = await gyre.joinCluster({ bind: '127.0.0.1:0', seeds })
 cluster.on('fault', () => {})
 const [store] = connect(gyre, server)
-const meters = gyre.entities(cluster, 'meters', Meter, { store, timeoutMs, ring: { slots: 8 } })
+// With eight slots, the load bound would let one of three members own none.
+const meters = gyre.entities(cluster, 'meters', Meter, { store, maxWaitMs, ring: { slots: 16 } })
 
 const commands = {
   endpoint: () => String(cluster.self.endpoint),

@@ -14,7 +14,7 @@ export async function kill(...members: MemberProcess[]): Promise<void> {
 /** Starts one process of each build, which join `running`, and waits until all of them own slots. */
 export async function startMeters(
   t: Test,
-  settings: { readonly server: { system: string; address?: string }; readonly timeoutMs?: number },
+  settings: { readonly server: { system: string; address?: string }; readonly maxWaitMs?: number },
   folders: readonly string[],
   running: readonly MemberProcess[] = [],
 ): Promise<MemberProcess[]> {
