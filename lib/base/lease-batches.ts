@@ -37,22 +37,22 @@ type Acquire = (
   request: LeaseTerm & Omit<LeaseBatch, 'terms'>,
 ) => Promise<{ readonly slots: readonly number[]; readonly seen: bigint }>
 
-/** Links a built-in `acquireBatch` to the `acquire` of the same store, in every copy of gyre. */
-const PAIRED_ACQUIRE: unique symbol = Symbol.for('gyre.pairedAcquire')
+/** Holds the original methods of a built-in store. Copies, proxies and heirs of the store pass it on. */
+const ORIGINALS: unique symbol = Symbol.for('gyre.leaseMethods')
 
 interface LeaseMethods {
   readonly acquire: Acquire
-  readonly acquireBatch: AcquireBatch & { readonly [PAIRED_ACQUIRE]?: Acquire }
+  readonly acquireBatch: AcquireBatch
+  readonly [ORIGINALS]?: LeaseMethods
 }
 
 /** Returns the methods of a built-in lease store, which treats a single request as a batch of one. */
-export function createLeaseMethods(decide: AcquireBatch): LeaseMethods {
+export function createLeaseMethods(acquireBatch: AcquireBatch): LeaseMethods {
   const acquire: Acquire = async ({ ring, holder, ttlMs, giver, token, slots }) => {
-    const grant = await decide({ ring, holder, ttlMs, terms: [{ giver, token, slots }] })
+    const grant = await acquireBatch({ ring, holder, ttlMs, terms: [{ giver, token, slots }] })
     return { slots: grant.slots, seen: await grant.seen }
   }
-  const acquireBatch: AcquireBatch = (batch) => decide(batch)
-  return { acquire, acquireBatch: Object.assign(acquireBatch, { [PAIRED_ACQUIRE]: acquire }) }
+  return { acquire, acquireBatch, [ORIGINALS]: { acquire, acquireBatch } }
 }
 
 /**
@@ -63,6 +63,10 @@ export function createLeaseMethods(decide: AcquireBatch): LeaseMethods {
 export function acceptsBatches<Store extends Partial<LeaseMethods>>(
   store: Store,
 ): store is Store & LeaseMethods {
-  const { acquire, acquireBatch } = store
-  return typeof acquireBatch === 'function' && (acquireBatch[PAIRED_ACQUIRE] ?? acquire) === acquire
+  if (typeof store.acquireBatch !== 'function') return false
+  const originals = store[ORIGINALS]
+  if (originals === undefined || originals.acquire === store.acquire) return true
+  // A proxy may return a bound copy of the original method, so only a property of its own counts.
+  const own: unknown = Object.getOwnPropertyDescriptor(store, 'acquireBatch')?.value
+  return own !== undefined && own !== originals.acquireBatch
 }

@@ -119,6 +119,13 @@ for (const [how, wrap] of Object.entries({
     const { acquire } = store
     return Object.assign(store, { acquire: (request) => spy(acquire(request)) })
   },
+  intercepts(store, spy) {
+    const get = (target, name) => {
+      if (name === 'acquire') return (request) => spy(target.acquire(request))
+      return typeof target[name] === 'function' ? target[name].bind(target) : target[name]
+    }
+    return new Proxy(store, { get })
+  },
   proxies(store, spy) {
     const apply = (acquire, _, [request]) => spy(acquire(request))
     return { ...store, acquire: new Proxy(store.acquire, { apply }) }
@@ -136,6 +143,7 @@ for (const [how, wrap] of Object.entries({
 
 t.test('a store that wraps both methods receives batches', (t) => {
   const wrap = (store) => ({
+    ...store,
     prefix: 'tenant/',
     acquire: (request) => store.acquire(request),
     acquireBatch(batch) {
