@@ -313,10 +313,11 @@ t.test('the response of an owner is validated before it is used', async (t) => {
       const key = keyOf(ring, 'node-1')
       const lie: Uint8Array[] = []
       const { messenger } = componentsOf(b) as unknown as {
-        messenger: { handlers: { handlers: Map<string, Handler> } }
+        messenger: { handlers: { handlers: Map<string, { handler: Handler }> } }
       }
-      const honest = messenger.handlers.handlers.get('route:jobs:do') as Handler
-      messenger.handlers.handlers.set('route:jobs:do', (message) => lie.shift() ?? honest(message))
+      const registration = messenger.handlers.handlers.get('route:jobs:do') as { handler: Handler }
+      const honest = registration.handler
+      registration.handler = (message) => lie.shift() ?? honest(message)
       for (const bad of lies) {
         lie.push(bad)
         const malformed = decodeForwardReply(bad) === undefined
