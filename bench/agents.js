@@ -1,4 +1,4 @@
-// Measures clusters of real processes on loopback: the time to form a cluster, the time to detect a
+// Measures clusters of real processes on loopback: the CPU time of a start, the time to detect a
 // crash or a graceful leave, and the resources that an idle member uses. gyre runs with `keys`.
 // memberlist and Serf are measured in the same run if they are installed, without encryption.
 import { randomBytes } from 'node:crypto'
@@ -138,7 +138,8 @@ async function withCluster({ system, nodes, profile, program }, work) {
   }[system]
   const cluster = new ProcessCluster(startMember)
   try {
-    return await work(cluster, await cluster.growTo(nodes))
+    await cluster.growTo(nodes)
+    return await work(cluster)
   } finally {
     await cluster.stop()
     rmSync(folder, { recursive: true })
@@ -157,14 +158,16 @@ export function measureIdleCosts({ minuteSeconds, ...settings }) {
 }
 
 export function measureFailures(settings) {
-  return withCluster(settings, async (cluster, joinMs) => {
-    return { nodes: settings.nodes, joinMs, ...(await measureRemovals(cluster, settings)) }
+  return withCluster(settings, async (cluster) => {
+    return { nodes: settings.nodes, ...(await measureRemovals(cluster, settings)) }
   })
 }
 
 async function measureRemovals(cluster, { kills, earlyKills, leaves }) {
   const early = await cluster.measureDetection({ rounds: earlyKills })
-  const late = await cluster.measureDetection({ rounds: kills })
+  const starts = []
+  const onReplaced = (member) => starts.push(1_000 * member.cpuSeconds())
+  const late = await cluster.measureDetection({ rounds: kills, onReplaced })
   const results = {
     earlyKills,
     earlyKillMedianMs: median(early),
@@ -172,6 +175,7 @@ async function measureRemovals(cluster, { kills, earlyKills, leaves }) {
     kills,
     killMedianMs: median(late),
     killP99Ms: percentile(late, 0.99),
+    startCpuMs: median(starts),
     falseFaulty: cluster.falseFaulty,
     missed: [...early, ...late].filter((ms) => ms === Infinity).length,
   }
@@ -242,7 +246,7 @@ export function describeAgents(results) {
       row('Healthy members declared faulty', 'falseFaulty'),
       row('Graceful leave seen by every member, median (ms)', 'leaveMedianMs'),
       row('Suspicions of a leaving member', 'leaverSuspected'),
-      row('Cluster formed after the last process was spawned (ms)', 'joinMs'),
+      row('CPU time of one process until it has joined, median (ms)', 'startCpuMs'),
     ],
   )
 }

@@ -67,7 +67,7 @@ export class ProcessCluster {
 
   /**
    * Removes and replaces `count` members in each round. Resolves with the detection time of each
-   * round in milliseconds.
+   * round in milliseconds. `onReplaced` receives the round's last new member once all members see it.
    */
   async measureDetection({
     rounds,
@@ -75,6 +75,7 @@ export class ProcessCluster {
     remove = kill,
     state = 'faulty',
     restMs = SETTLE_MS,
+    onReplaced,
   }) {
     const size = this.members.length
     const times = []
@@ -82,6 +83,7 @@ export class ProcessCluster {
       await sleep(restMs)
       times.push(await this.#removeMembers(count, remove, state))
       await this.growTo(size)
+      onReplaced?.(this.members.at(-1))
     }
     return times
   }
