@@ -17,8 +17,10 @@ export function withoutEarlierBuilds(results) {
   return Object.fromEntries(entries.map(([key, value]) => [key, withoutEarlierBuilds(value)]))
 }
 
-/** Removes the columns of a table in which nothing was measured. The first row is the header. */
-export function withoutEmptyColumns(rows) {
+/** Removes the rows and columns of a table in which nothing was measured. The first row is the header. */
+export function withoutEmptyLines(rows) {
   const isMeasured = (column) => rows.slice(1).some((row) => row[column] !== '–')
-  return rows.map((row) => row.filter((_, column) => isMeasured(column)))
+  return rows
+    .filter((row) => row.slice(1).some((cell) => cell !== '–'))
+    .map((row) => row.filter((_, column) => isMeasured(column)))
 }

@@ -1,6 +1,6 @@
 /**
  * The questions that the benchmarks page answers, in display order. The answer is the first table of a
- * benchmark, or of one `part` of it. bench/RESULTS.md has all other tables, so each figure appears once.
+ * benchmark, or of one `part` of it. Repeat these benchmarks for each release.
  * `note` contains what a reader needs to compare the figures fairly, and `peers` lists the npm packages
  * whose versions are shown.
  */
@@ -14,10 +14,33 @@ gyre detects a killed process quickly because the kernel closes the process's co
 [takes longer](#can-a-lost-host-be-detected-sooner).`,
   },
   {
+    heading: 'How fast are requests between members?',
+    benchmark: 'forward',
+    peers: ['moleculer', 'zeromq', '@grpc/grpc-js', 'nats'],
+    note: `The libraries do different amounts of work. gyre looks up the owner of a key and sends bytes. Moleculer picks any node that offers the service and sends JSON.
+ZeroMQ and gRPC send to a fixed address, and NATS sends everything through a server. The plain socket has no routing and no timeouts.
+
+With \`keys\`, gyre's requests use [TLS](../internals/protocol.md#tls-between-members). A single request is slower than with Moleculer.
+gyre's throughput varies by a third between runs. Over a custom \`transport\`, each message is encrypted separately, which is slower.`,
+  },
+  {
+    heading: 'How fast is the memory store?',
+    benchmark: 'entities',
+    part: 'steady',
+    peers: ['redlock'],
+    note: `The alternative is one Redis server without persistence. Each call locks a key with redlock, reads and writes the key, and unlocks it. The memory store keeps two copies, whereas Redis keeps one.
+With \`keys\`, gyre is slower than unencrypted redlock on loopback, especially with few callers, because hardly any messages then share a socket write.
+Loopback hides round trips, of which an entity write needs at most two and redlock needs four. gyre is also slower after an idle period, as the last two rows show.`,
+  },
+]
+
+/** The questions that bench/RESULTS.md answers, whose runs may come from any version. */
+export const FURTHER_QUESTIONS = [
+  {
     heading: 'What does an idle member cost?',
     benchmark: 'idle',
     note: `An embedded member is a Node.js program that only calls \`joinCluster\`. Resident memory includes the program's binary, which the processes of a host share.
-Private memory is what each further process adds. gyre probes twice as often as memberlist, but [one ping tests both partners](../internals/protocol.md#probing-in-pairs).
+Private memory is what each further process adds. gyre probes twice as often as memberlist, but [one ping tests both partners](../docs/internals/protocol.md#probing-in-pairs).
 
 An embedded member uses more CPU time in its first minute, because V8 runs two full garbage collections to shrink the heap after startup. That cost occurs once, so the second row shows the steady cost.`,
   },
@@ -39,33 +62,13 @@ An embedded member uses more CPU time in its first minute, because V8 runs two f
     part: 'medium',
     note: `The simulator runs a whole service with \`keys\`, three zones, workers, carried state and requests. In a rollout, a slot moves about twice, because it can go to an old member, or to a new
 member before its final owner has started. The slots of a lost zone restart empty, because carried state has no backup.
-They wait until their owner is declared faulty, and the last of those verdicts varies by seconds with the order of the probes. [Many hosts](limits.md#many-hosts) explains the costs that grow.`,
+They wait until their owner is declared faulty, and the last of those verdicts varies by seconds with the order of the probes. [Many hosts](../docs/reference/limits.md#many-hosts) explains the costs that grow.`,
   },
   {
     heading: 'What changes with 300 members?',
     benchmark: 'fleet',
     part: 'large',
     note: 'This is the largest whole service that has been tested. To measure it, add `-- --set parts=large` to the command.',
-  },
-  {
-    heading: 'How fast are requests between members?',
-    benchmark: 'forward',
-    peers: ['moleculer', 'zeromq', '@grpc/grpc-js', 'nats'],
-    note: `The libraries do different amounts of work. gyre looks up the owner of a key and sends bytes. Moleculer picks any node that offers the service and sends JSON.
-ZeroMQ and gRPC send to a fixed address, and NATS sends everything through a server. The plain socket has no routing and no timeouts.
-
-Concurrent requests [share their encryption](../internals/protocol.md#encrypted-connections), whereas a single request pays the whole cost, and is slower than with Moleculer.
-gyre's throughput varies by a third between runs. Over a custom \`transport\`, each message is encrypted separately.`,
-  },
-  {
-    heading: 'How fast is the memory store?',
-    benchmark: 'entities',
-    part: 'steady',
-    peers: ['redlock'],
-    note: `The alternative is one Redis server without persistence. Each call locks a key with redlock, reads and writes the key, and unlocks it. With \`keys\` and few callers, gyre is slower than unencrypted redlock,
-because hardly any messages then share a socket write or its encryption. gyre is faster with 63 callers, or if redlock uses TLS.
-Without \`keys\`, [gyre's largest cost is its socket writes](#where-does-a-write-spend-its-time).
-gyre can be much slower after an idle period, especially the first one, as its ranges in the last two rows show.`,
   },
   {
     heading: 'How fast is the memory store across a network?',
@@ -78,7 +81,7 @@ but its logic must run inside Redis. The Redis server has no encryption, persist
     heading: 'What does a job cost with equal safety?',
     benchmark: 'safety',
     part: 'jobs',
-    note: `gyre deletes a finished job after ten minutes, when the [receipt](entity-records.md#receipts) of the call that submitted it expires. The last column shows
+    note: `gyre deletes a finished job after ten minutes, when the [receipt](../docs/reference/entity-records.md#receipts) of the call that submitted it expires. The last column shows
 how much heap these receipts occupy in the whole cluster. Like BullMQ without a replica, gyre on Redis keeps one copy.`,
   },
   {
@@ -97,7 +100,7 @@ how much heap these receipts occupy in the whole cluster. Like BullMQ without a 
   {
     heading: 'Which bugs do random faults find?',
     benchmark: 'service-bugs',
-    note: `The table compares \`swarm: {}\`, the [service mix](../guides/simulator.md#test-against-random-faults), and that mix with glitches, over 30 seeds for each bug. A dagger marks the bugs on which
+    note: `The table compares \`swarm: {}\`, the [service mix](../docs/guides/simulator.md#test-against-random-faults), and that mix with glitches, over 30 seeds for each bug. A dagger marks the bugs on which
 the service mix was tuned. The bugs are planted in small services, so the results do not predict how many real bugs a sweep finds. The machine was busy, so the CPU times are approximate.`,
   },
 ]

@@ -1,8 +1,6 @@
 // Chooses the rows of the performance table in README.md. Each row has one comparison, and the table
 // includes measurements in which gyre does worse than the alternatives.
-import { readFileSync } from 'node:fs'
 import { listSystems } from '../agents.js'
-import { formatRoundTrip } from '../delayed-writes/index.js'
 import { valuesOf } from '../entities/runs.js'
 import { formatNumber, median } from '../report.js'
 import { versionOf } from '../results.js'
@@ -26,81 +24,30 @@ function detectionRow({ agents }) {
   )
 }
 
-/** These figures come from the simulated table at the end of the benchmarks page, not from a run. */
-function lostHostRow() {
-  const page = readFileSync('docs/reference/benchmarks.md', 'utf8').split('\n')
-  const medianIn = (label) =>
-    page
-      .find((line) => line.startsWith(`| ${label}`))
-      .split('|')[2]
-      .trim()
-  return [
-    'Simulated: a lost or hung host among 8 is detected (median)',
-    `${medianIn('`suspicionMult: 4`')} s`,
-    `gyre with memberlist's settings: ${medianIn("memberlist's defaults")} s`,
-  ]
-}
-
 function requestRow(run) {
   return row(
-    'Requests per second between two processes, 128 in flight (`keys`)',
+    'Requests per second between two processes, 128 in flight',
     run.forward.gyre,
     [`Moleculer ${versionOf('moleculer', run)}`, run.forward.moleculer],
     ({ perSecond }) => formatNumber(perSecond),
   )
 }
 
-function writeRow(label, run, gyre, redlock) {
+function writeRow(run) {
+  const { current, redlock } = run.entities.steady
   return row(
-    label,
-    gyre,
+    'Entity writes per second in the memory store, 3 callers, loopback',
+    current,
     [`Redis with redlock ${versionOf('redlock', run)}`, redlock],
     ({ fewCallers }) => formatMedian(fewCallers, 'perSecond'),
-  )
-}
-
-function loopbackWriteRow(run) {
-  const { current, redlock } = run.entities.steady
-  const label = 'Entity writes per second in the memory store, 3 callers, loopback (`keys`)'
-  return writeRow(label, run, current, redlock)
-}
-
-/** Returns the row for the link with this index in the benchmark `delayed-writes`. */
-const delayedWriteRow = (index) => (run) => {
-  const link = run['delayed-writes'][index]
-  const label = `The same, across a network with a round trip of ${formatRoundTrip(link)}`
-  return writeRow(label, run, link.gyre, link.redlock)
-}
-
-function postgresWriteRow({ postgres }) {
-  const { current, updatePrepared } = postgres.calls.figures.fewWriters
-  return row(
-    'CPU time per entity write on PostgreSQL, 3 callers',
-    current,
-    ['One prepared `UPDATE`', updatePrepared],
-    (runs) => `${formatMedian(runs, 'cpuMicros')} µs`,
-  )
-}
-
-function memoryRow({ idle: { embedded, memberlist } }) {
-  return row(
-    'Resident memory of an idle member, including Node.js (`keys`)',
-    embedded,
-    [`memberlist ${memberlist?.version}`, memberlist],
-    ({ residentMb }) => `${formatNumber(residentMb)} MB`,
   )
 }
 
 /** Each row, with the results that a run must contain for that row. */
 const ROWS = [
   [detectionRow, (run) => run.agents],
-  [lostHostRow, (run) => run.agents],
   [requestRow, (run) => run.forward],
-  [loopbackWriteRow, (run) => run.entities?.steady],
-  [delayedWriteRow(0), (run) => run['delayed-writes']?.[0]],
-  [delayedWriteRow(1), (run) => run['delayed-writes']?.[1]],
-  [postgresWriteRow, (run) => run.postgres?.calls],
-  [memoryRow, (run) => run.idle],
+  [writeRow, (run) => run.entities?.steady],
 ]
 
 export function readmeRows(runs) {
@@ -113,7 +60,11 @@ export function readmeRows(runs) {
   }
   const versions = [...new Set(sources.map(({ environment }) => environment.gyre))].sort()
   return [
-    [...setUps, `gyre ${versions.join(', ')}`, 'Comparison in the same run, unencrypted'],
+    [
+      ...setUps,
+      `gyre ${versions.join(', ')} with \`keys\``,
+      'Comparison in the same run, unencrypted',
+    ],
     ...ROWS.map(([render], at) => render(sources[at])),
   ]
 }
