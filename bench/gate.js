@@ -1,7 +1,7 @@
 // Checks for performance regressions, and exits with code 1 if it finds one. Each check is a count, or
 // a ratio of two measurements from the same run, so the speed of the machine does not affect the result.
 //
-//     npm run bench:gate -- [--skip=core,types,idle,steady,postgres,leases] [--build=FOLDER]
+//     npm run bench -- gate [--skip=core,types,idle,steady,postgres,leases] [--build=FOLDER]
 //
 // `--skip` leaves out groups of checks. The groups `steady` and `postgres` compare the costs of entities
 // with those of the previous release, which is built if it is missing. bench/release-costs/workloads.js has

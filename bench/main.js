@@ -2,9 +2,10 @@
 //
 //     npm run bench -- [NAME...] [--tiny] [--json] [--save] [--set SETTING=VALUE...]
 //
-// `--save` stores the results in bench/results, from which `npm run docs` generates the benchmarks page
+// `--save` stores the results in bench/results, from which `npm run generate` generates the benchmarks page
 // and the table in README.md. `--tiny` uses sizes that only show whether a benchmark runs. `--set`
-// overrides one of the benchmark's parameters.
+// overrides one of the benchmark's parameters. `npm run bench -- gate` runs gate.js instead.
+import { spawnSync } from 'node:child_process'
 import { parseArgs } from 'node:util'
 import { BENCHMARKS } from './benchmarks.js'
 import { printTables } from './report.js'
@@ -20,6 +21,11 @@ const DEFAULT_BENCHMARKS = [
   'stopped',
   'state',
 ]
+
+if (process.argv[2] === 'gate') {
+  const args = [...process.execArgv, 'bench/gate.js', ...process.argv.slice(3)]
+  process.exit(spawnSync(process.execPath, args, { stdio: 'inherit' }).status ?? 1)
+}
 
 const { values, positionals } = parseArgs({
   options: {
@@ -55,4 +61,5 @@ for (const name of names) {
   if (!values.json) printTables(describe(run[name]))
 }
 if (values.json) console.log(JSON.stringify(run))
-if (values.save) console.error(`saved to ${await saveRun(run)}; run "npm run docs" to publish it`)
+if (values.save)
+  console.error(`saved to ${await saveRun(run)}; run "npm run generate" to publish it`)

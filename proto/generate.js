@@ -1,4 +1,4 @@
-// Generates proto/gyre.js and proto/gyre.d.ts from proto/gyre.proto: `npm run proto [-- outDir]`.
+// Generates proto/gyre.js and proto/gyre.d.ts from proto/gyre.proto: `node proto/generate.js [outDir]`.
 import { execFileSync } from 'node:child_process'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'

@@ -24,4 +24,4 @@ jobs:
       - run: npm ci --ignore-scripts --no-audit --no-fund
       - run: npm run build
       - run: node dist/lib/cli/main.js demo --json
-      - run: npm run test:systems
+      - run: npm test -- systems

@@ -1,5 +1,5 @@
 // Measures the goodput and the latency of entities whose hosts receive more calls than they can serve.
-// `--set compare=1` also measures the previous release, which `npm run released` builds.
+// `--set compare=1` also measures the previous release, which `npm test -- released` builds.
 import { formatNumber, table } from '../report.js'
 import { CAPACITY, withService } from './service.js'
 

@@ -1,4 +1,4 @@
-// Writes the generated pages in docs/reference. Run this script with `npm run docs`.
+// Writes the generated pages in docs/reference. Run this script with `npm run generate`.
 import { writeFileSync } from 'node:fs'
 import { formatFile } from '../../build/format-file.js'
 import { generatePages } from './pages.js'

@@ -70,7 +70,7 @@ function withoutFormatting(markdown: string): string {
   return markdown.replaceAll(/[\s\\]/g, '').replaceAll(/-{3,}/g, '---')
 }
 
-t.test('every generated page matches the output of `npm run docs`', async (t) => {
+t.test('every generated page matches the output of `npm run generate`', async (t) => {
   const stale = Object.entries(await generatePages())
     .filter(([path, markdown]) => withoutFormatting(read(path)) !== withoutFormatting(markdown))
     .map(([path]) => path)

@@ -1,4 +1,4 @@
-// Records the entity fixtures of a release from its own build, after `npm run released` has built it.
+// Records the entity fixtures of a release from its own build, after `npm test -- released` has built it.
 //
 //     node --import=./test/typescript.mjs test/released/record.ts 3b821f5
 import { execFileSync } from 'node:child_process'

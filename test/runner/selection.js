@@ -8,11 +8,12 @@ const isUnder = (file, path) => file === path || file.startsWith(`${path}/`)
  * Selects the files of the named suites that lie under the named paths. A file that is named itself is
  * selected even if it belongs to another suite.
  *
- * @param {readonly string[]} args Names of suites, and paths.
+ * @param {readonly string[]} args Names of suites, and paths. The default suite is `quick`.
  * @returns {{ filesBySuite: Map<string, string[]>, omitted: string[], paths: string[], unknownPath?: string }}
  */
 export function select(args) {
-  const suites = args.filter((name) => Object.hasOwn(SUITES, name))
+  const named = args.filter((name) => Object.hasOwn(SUITES, name))
+  const suites = named.length > 0 ? named : ['quick']
   const paths = args
     .filter((name) => !suites.includes(name))
     .map((path) => relative('.', path).replaceAll('\\', '/'))
@@ -40,6 +41,6 @@ export function describeOmitted({ omitted, paths }) {
   return [
     'These files were omitted, because they belong to other suites:',
     ...omitted.map((file) => `  ${file}`),
-    `To include them, run: ${command}`,
+    `To run them, use: ${command}`,
   ].join('\n')
 }

@@ -30,6 +30,7 @@ t.test('a folder lists its omitted files, and the printed command runs them', as
 
 t.test('a suite without a path omits nothing', async (t) => {
   t.same(select(['quick']).omitted, [])
+  t.same(select([FOLDER]), select(['quick', FOLDER]), 'the default suite is quick')
 })
 
 t.test('a path without a test file is reported', async (t) => {

@@ -7,7 +7,7 @@ import { withoutNamespaces } from '../support/namespace.js'
 import { isSoak } from '../support/soak.js'
 import { checkInterruptedCaller } from './overlapping-faults/interrupted-caller.js'
 
-// Runs real processes behind a real firewall. `npm run test:networks` uses more members, and makes each
+// Runs real processes behind a real firewall. `npm test -- networks` uses more members, and makes each
 // fault last longer, up to two minutes.
 
 const skip = withoutNamespaces()

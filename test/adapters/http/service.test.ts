@@ -15,7 +15,7 @@ import { agent, ask } from '../../support/ask.js'
 import { pathOf, webNodes } from '../../support/web-nodes.js'
 
 // Smoke tests of the main features over real loopback sockets. The members use the `lan` profile, whose
-// timeouts tolerate a slow machine. `npm run test:long` tests the same features under crashes, handoffs,
+// timeouts tolerate a slow machine. `npm test -- long` tests the same features under crashes, handoffs,
 // partitions and invalid input.
 
 const lan = { profile: 'lan' } as const
