@@ -11,7 +11,7 @@ export class ReplyReserve {
   private raisedMs = 0
   private raisedUntil = -Infinity
 
-  constructor(waitShare: number = 1 / 6) {
+  constructor(waitShare: number = 1 / 2) {
     this.waitShare = waitShare
   }
 

@@ -93,19 +93,28 @@ t.test('the excess of a burst is refused before its deadline', async (t) => {
 })
 
 t.test(
-  'a lasting overload limits the wait to a sixth of the timeout, and is reported',
+  'a lasting overload limits the wait to half of the timeout, and is reported',
   async (t) => {
     const { loop, call, turn } = rig()
     for (let sent = 0; loop.now < 15_000; await turn()) {
       while (sent <= loop.now / 10) call(sent++, 50)
     }
     t.ok(loop.started.length >= 300)
-    t.ok(loop.started.slice(-50).every(({ leftMs }) => leftMs >= 4_166))
+    t.ok(loop.started.slice(-50).every(({ leftMs }) => leftMs >= 2_500))
     t.match(loop.report().problems, [
       { message: 'the handler is overloaded, and its calls wait for the CPU' },
     ])
   },
 )
+
+t.test('a call that arrives 2 s after a short burst is not refused', async (t) => {
+  const { loop, call, turn, drain, names } = rig()
+  for (const index of range(1_000)) call(index, 10)
+  while (loop.now < 3_000) await turn()
+  call('new', 10)
+  await drain()
+  t.equal(names().at(-1), 'new')
+})
 
 t.test('late calls with a short timeout do not shorten the wait of other calls', async (t) => {
   const reserve = new ReplyReserve()
