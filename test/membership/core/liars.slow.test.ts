@@ -73,8 +73,8 @@ class Team {
       ring.handle('do', () => Buffer.from(one.id))
       one.state.set('own', Buffer.from(one.id))
       one.on('fault', ({ message }) => {
-        // The liar can break its own connections, and a report of that harms no other member.
-        if (!message.startsWith('no member can reach node-4 '))
+        // The liar can break its own connections and broadcasts, and a report of that harms no other member.
+        if (!/^(no member can reach node-4|some broadcasts from "node-4") /.test(message))
           this.note(`fault at ${one.id}: ${message}`)
       })
     }
