@@ -60,7 +60,7 @@ await simulate({ nodes: 5, seed: 1, checks: false, limitMs: 8e7 }, async (world)
     sync(member)
   }
   const heal = async (phase) => {
-    const reconnect = world.partition([[0], [1, 2]])
+    const reconnect = world.partition([[0], [1, 2, 3, 4]])
     await untilSizes(1, 2, 2)
     // The healing time depends on how soon the next reconnect attempt is due. The samples are
     // therefore spread evenly over the reconnect interval. With random timing, it would take
