@@ -92,20 +92,17 @@ t.test('the excess of a burst is refused before its deadline', async (t) => {
   t.ok([...loop.started, ...loop.refused].every(({ leftMs }) => leftMs >= 140))
 })
 
-t.test(
-  'a lasting overload limits the wait to half of the timeout, and is reported',
-  async (t) => {
-    const { loop, call, turn } = rig()
-    for (let sent = 0; loop.now < 15_000; await turn()) {
-      while (sent <= loop.now / 10) call(sent++, 50)
-    }
-    t.ok(loop.started.length >= 300)
-    t.ok(loop.started.slice(-50).every(({ leftMs }) => leftMs >= 2_500))
-    t.match(loop.report().problems, [
-      { message: 'the handler is overloaded, and its calls wait for the CPU' },
-    ])
-  },
-)
+t.test('a lasting overload limits the wait to half of the timeout, and is reported', async (t) => {
+  const { loop, call, turn } = rig()
+  for (let sent = 0; loop.now < 15_000; await turn()) {
+    while (sent <= loop.now / 10) call(sent++, 50)
+  }
+  t.ok(loop.started.length >= 300)
+  t.ok(loop.started.slice(-50).every(({ leftMs }) => leftMs >= 2_500))
+  t.match(loop.report().problems, [
+    { message: 'the handler is overloaded, and its calls wait for the CPU' },
+  ])
+})
 
 t.test('a call that arrives 2 s after a short burst is not refused', async (t) => {
   const { loop, call, turn, drain, names } = rig()
