@@ -51,6 +51,8 @@ export async function keygen(
 
 function adviceFor(file: string, isIdentity: boolean): string {
   if (isIdentity) return 'Pass it to one member: gyre agent --identity-file FILE'
-  if (!/token/i.test(basename(file))) return 'Pass it to each member: gyre agent --key-file FILE'
+  if (!/token/i.test(basename(file))) {
+    return "Pass its content to each member as joinCluster's keys option, or use gyre agent --key-file FILE"
+  }
   return 'Pass it as the admin token to each member, and to each command that needs it: --token-file FILE'
 }

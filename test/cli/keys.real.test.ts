@@ -55,7 +55,7 @@ t.test('gyre keygen writes the key to a new file that only its owner can read', 
   const path = (name: string): string => pathTo(dir, name)
   t.match(await call('keygen', path('key')), {
     code: 0,
-    lines: [/created .*key\. .* --key-file FILE$/],
+    lines: [/created .*key\. .* keys option, .* --key-file FILE$/],
   })
   t.match(readFileSync(path('key'), 'utf8'), /^[A-Za-z0-9+/]{43}=\n$/)
   t.equal(statSync(path('key')).mode & 0o777, 0o600)
