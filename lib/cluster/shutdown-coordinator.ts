@@ -115,7 +115,9 @@ export class ShutdownCoordinator {
     rings.close(true, why)
     roster.supersede(by)
     notifier.emit('superseded', by)
-    notifier.fault(new GyreError('SUPERSEDED', `${why}; this member has shut down`))
+    const advice =
+      reason === undefined ? '; give each process its own id with the id option (--id)' : ''
+    notifier.fault(new GyreError('SUPERSEDED', `${why}; this member has shut down${advice}`))
     void this.closeAll()
   }
 

@@ -81,7 +81,10 @@ t.test('Rejected options and joins', async (t) => {
       t.same(await superseded, [thief.self.endpoint])
       await closed
       t.match(await fault, [
-        { code: 'SUPERSEDED', message: /has taken over the member id "m1"; this member/ },
+        {
+          code: 'SUPERSEDED',
+          message: /has taken over the member id "m1"; this member.* id option/,
+        },
       ])
       t.same(ring.owned, [])
       const owners = Array.from({ length: ring.slots }, (_, slot) => ring.ownerOfSlot(slot)?.member)
