@@ -100,6 +100,17 @@ t.test('a hold pauses before it fills the connection of a caller', (t) =>
   }),
 )
 
+t.test('a slot moves although its running handlers keep a connection full', (t) =>
+  withWork(async ({ world, clusters, rings, key, send, faults }) => {
+    const moved = world.sleep(4_000).then(() => {
+      clusters[0].setTraits({ weight: 0 })
+      return world.until(() => rings[1].owns(key), 15_000)
+    })
+    const failures = await failuresDuring(moved, 5, () => send(1, 4_000, LONG))
+    t.same([failures, faults], [[], []])
+  }),
+)
+
 t.test('quick requests do not wait beside a hung handler', (t) =>
   withWork(async ({ world, rings, send }) => {
     for (const ring of rings) new StateLedger().carry(ring)
