@@ -9,6 +9,13 @@ const PROBE_TIMEOUT_MS = 1_000
 /** The members that may hold a copy of a key, each with the longest time for which its copy is still valid. */
 type Holders = readonly (readonly [member: string, leftMs: number])[]
 
+/** The keys whose copies one holder must drop, and the time at which all of those copies have expired. */
+interface Batch {
+  readonly keys: string[]
+  expiresAt: number
+  readonly dropped: Promise<void>
+}
+
 interface Member {
   readonly id: string
   readonly isSelf: boolean
@@ -16,7 +23,7 @@ interface Member {
 
 /** The part of `RingPeers` that the invalidation uses. */
 interface Peers {
-  readonly clock: CacheClock
+  readonly clock: CacheClock & { soon(callback: () => void): void }
   readonly self: Member
   readonly members: readonly Member[]
   hasLeft(id: string): boolean
@@ -43,6 +50,8 @@ export class CopyInvalidator {
   /** Until this time, any member may hold a copy that it has received from a former owner. */
   private unknownUntil = 0
   private readonly confirmed = new WeakSet<Member>()
+  /** The batches that have not been sent yet, by holder. */
+  private readonly batches = new Map<string, Batch>()
 
   constructor(peers: Peers, cache: string, copyMs: number) {
     this.peers = peers
@@ -54,7 +63,9 @@ export class CopyInvalidator {
 
   /** Calls `drop` whenever another member deletes a key. Returns a function that stops the calls. */
   serve(drop: (key: string) => void): () => void {
-    return this.peers.handle(this.topic, (key) => drop(Buffer.from(key).toString('utf16le')))
+    return this.peers.handle(this.topic, (body) => {
+      for (const key of JSON.parse(Buffer.from(body).toString()) as string[]) drop(key)
+    })
   }
 
   /** Records that this member may have taken over keys from another owner. */
@@ -91,22 +102,15 @@ export class CopyInvalidator {
 
   /** Resolves once each holder in the owner's response has dropped its copy, or the copy has expired. */
   async invalidate(key: string, response: Uint8Array): Promise<void> {
-    const { peers, topic } = this
-    const { clock, self } = peers
-    const body = Buffer.from(key, 'utf16le')
+    const { clock, self } = this.peers
     // An owner of 0.8.0 responds with an empty body.
     const listed = JSON.parse(Buffer.from(response).toString() || '[]') as Holders
     const holders = listed.filter(([id]) => id !== self.id)
-    const drops = holders.map(async ([id, leftMs]) => {
-      const expiresAt = clock.now() + leftMs
-      try {
-        await peers.request(id, topic, body, { timeoutMs: Math.ceil(leftMs) })
-      } catch (error) {
-        // A member without the handler has no cache, or runs 0.8.0, whose copies may be stale.
-        if ((error as GyreError).code === 'NO_HANDLER' || peers.hasLeft(id)) return
-        const waitMs = Math.max(0, expiresAt - clock.now())
-        await new Promise<void>((resolve) => clock.after(waitMs, resolve))
-      }
+    const drops = holders.map(([id, leftMs]) => {
+      const batch = this.batches.get(id) ?? this.openBatch(id)
+      batch.keys.push(key)
+      batch.expiresAt = Math.max(batch.expiresAt, clock.now() + leftMs)
+      return batch.dropped
     })
     await Promise.all(drops)
   }
@@ -115,12 +119,40 @@ export class CopyInvalidator {
   async isOutdated(member: Member): Promise<boolean> {
     if (member.isSelf || this.confirmed.has(member)) return false
     try {
-      await this.peers.request(member.id, this.topic, Buffer.of(), { timeoutMs: PROBE_TIMEOUT_MS })
+      await this.requestDrop(member.id, [], PROBE_TIMEOUT_MS)
       this.confirmed.add(member)
       return false
     } catch (error) {
       return (error as GyreError).code === 'NO_HANDLER'
     }
+  }
+
+  /**
+   * The deletions of one turn of the event loop share a request. One request for each key could fill
+   * the connection, and each rejected request would wait for its copy to expire.
+   */
+  private openBatch(id: string): Batch {
+    const { peers } = this
+    const { clock } = peers
+    const send = async (): Promise<void> => {
+      await new Promise<void>((resolve) => clock.soon(resolve))
+      this.batches.delete(id)
+      const leftMs = (): number => Math.max(1, Math.ceil(batch.expiresAt - clock.now()))
+      try {
+        await this.requestDrop(id, batch.keys, leftMs())
+      } catch (error) {
+        // A member without the handler has no cache, or runs 0.8.0, whose copies may be stale.
+        if ((error as GyreError).code === 'NO_HANDLER' || peers.hasLeft(id)) return
+        await new Promise<void>((resolve) => clock.after(leftMs(), resolve))
+      }
+    }
+    const batch: Batch = { keys: [], expiresAt: 0, dropped: send() }
+    this.batches.set(id, batch)
+    return batch
+  }
+
+  private requestDrop(id: string, keys: readonly string[], timeoutMs: number): Promise<unknown> {
+    return this.peers.request(id, this.topic, Buffer.from(JSON.stringify(keys)), { timeoutMs })
   }
 }
 

@@ -74,6 +74,23 @@ t.test('a deletion waits only for the unexpired copies of its own key', (t) =>
   ),
 )
 
+t.test('a burst of deletions does not wait for the copies to expire', (t) =>
+  withCaches(
+    async ({ world, caches, store, key, other }) => {
+      const read = () => Promise.all([caches[3].get(key), caches[3].get(other)])
+      await read()
+      store.version++
+      const startedAt = world.now
+      // A connection has room for fewer calls than this.
+      const keys = [...Array(1_400).fill(key), other]
+      await Promise.all(keys.map((one) => caches[0].delete(one)))
+      t.ok(world.now - startedAt < 50, `${world.now - startedAt} ms`)
+      t.same(await read(), [store.version, store.version])
+    },
+    { copyMs: 10_000 },
+  ),
+)
+
 t.test('a deletion reaches the copies that a former owner has given out', (t) =>
   withCaches(
     async ({ world, clusters, rings, store, key, readAll, change }) => {
