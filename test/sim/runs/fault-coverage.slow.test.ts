@@ -31,6 +31,7 @@ t.test('a run that ends before its faults is inconclusive, and can be replayed',
     [swept.code, ...swept.out],
     [2, '3 failed', '0 faults began', 'FAILED complete in 3 runs'],
   )
+  t.match((await call(['run', file])).out.join('\n'), ', 0 of 4 faults, ')
   const { code, out } = await call(['run', file, '--json'])
   const { verdict, token } = JSON.parse(out.join(''))
   t.same([code, verdict], [2, 'incomplete'])
@@ -69,6 +70,8 @@ t.test('a sweep fails if a requested kind of fault happens in none of its runs',
   await sweep(file, '--shard=2/2', '--result', second)
   const merged = await call(['merge', first, second, '--report', page, '--junit', junit])
   t.equal(merged.code, 2)
+  for (const text of [merged.out.join('\n'), readFileSync(page, 'utf8')])
+    t.match(text, '0 faults began')
   for (const text of [merged.out.at(-1), readFileSync(page, 'utf8'), readFileSync(junit, 'utf8')])
     t.match(text, /the fault \S*late\S* happened in no run; .*late-write/)
   const { out } = await call(['merge', first, second, '--json'])
@@ -96,7 +99,9 @@ t.test('a fault counts only if it has begun and has found its target', async (t)
     { kind: 'late', atMs: 30_000 },
   ]`
   const main = "await world.sleep(50); await world.node(1).store.set('a', 1); world.stall(1, 5)"
-  t.equal(await summaryOf(t, options, main), '3 faults began: 2 stall, 1 kill')
+  for (const end of ['await world.healed()', "throw new Error('lost')", ''])
+    t.equal(await summaryOf(t, options, `${main}; ${end}`), '3 faults began: 2 stall, 1 kill')
+  t.equal(await summaryOf(t, '', 'world.lose(0.1)'), '1 fault began: 1 loss')
   t.equal(await summaryOf(t, '', ''), '0 faults began')
 })
 

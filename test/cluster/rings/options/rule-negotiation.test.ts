@@ -13,6 +13,7 @@ import {
   configOf,
   findEarlierConfig,
   findEffectiveRules,
+  isGenerationDue,
   mismatchError,
   otherParticipants,
 } from '../../../../lib/cluster/rings/options/rule-negotiation.js'
@@ -196,6 +197,16 @@ t.test(
     }
   },
 )
+
+t.test('a generation is due once all members are ready, or one has switched', async (t) => {
+  const next = configWith({ slots: 256, generation: 1 })
+  const old = today({ slots: 64 })
+  const ready = { ...old, next: next.rules, nextData: next.rulesData }
+  t.equal(findEarlierConfig('jobs', next, announced([old]))?.rules, 'slots 64')
+  t.equal(isGenerationDue(next, announced([ready, old])), false)
+  t.equal(isGenerationDue(next, announced([ready, ready])), true)
+  t.equal(isGenerationDue(next, announced([old, today({ slots: 256, generation: 1 })])), true)
+})
 
 t.test('the rules of a later generation win, followed by those of the majority', async (t) => {
   const [old, odd] = [today({ slots: 64 }), today({ slots: 128 })]
