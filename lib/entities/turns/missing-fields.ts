@@ -36,7 +36,8 @@ export function withNewFields(
   const missing = missingFields(state, initial)
   if (missing.length === 0) return state
   if (fillMissingFields) return withFields(state, initial, missing)
-  const added = missing.filter((name) => !removed?.includes(name) && !unmigrated.includes(name))
+  const known = new Set(unmigrated.concat(removed ?? NO_FIELDS))
+  const added = missing.filter((name) => !known.has(name))
   if (added.length === 0) return state
   if (removed !== undefined) return withFields(state, initial, added)
   const problem = `${entityName(type, key)} cannot run, because its stored state lacks the field "${added[0]}", and its record does not show whether that field is new or was deleted`
@@ -63,12 +64,11 @@ export function removedFields(
   if (!isPlainObject(state)) return undefined
   const kept = earlier.length === 0 ? earlier : earlier.filter((name) => !hasValue(state, name))
   if (!isPlainObject(initial)) return kept
-  let added: string[] | undefined
-  for (const name in initial) {
-    if (hasValue(state, name) || !hasValue(initial, name) || kept.includes(name)) continue
-    added = appended(added, name)
-  }
-  return added === undefined ? kept : [...kept, ...added]
+  // A state that is a dictionary can have removed thousands of fields.
+  let all: Set<string> | undefined
+  for (const name in initial)
+    if (!hasValue(state, name) && hasValue(initial, name)) (all ??= new Set(kept)).add(name)
+  return all === undefined ? kept : [...all]
 }
 
 /** Returns the list `removed` for a state that an operator stores. Only the fields that vanish are added. */
