@@ -1,7 +1,7 @@
 // A shop whose carts are entities. Start two or more processes, and send requests to any of them:
 //
-//     node examples/carts/server.js --port 8001 --bind 127.0.0.1:7101 --seed 127.0.0.1:7102
-//     node examples/carts/server.js --port 8002 --bind 127.0.0.1:7102 --seed 127.0.0.1:7101
+//     node examples/carts/server.js --port 8001 --seed local:carts
+//     node examples/carts/server.js --port 8002 --seed local:carts
 //     curl -X POST localhost:8001/ann/apples
 //     curl localhost:8002/ann
 //
