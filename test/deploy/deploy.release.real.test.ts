@@ -4,6 +4,7 @@ import { join as pathTo } from 'node:path'
 import t from 'tap'
 import { newKey } from '../../lib/index.js'
 import { exportMetrics } from '../../lib/observe/index.js'
+import { freePort } from '../support/free-port.js'
 import { join } from '../support/real-cluster.js'
 import { documentsIn } from './platforms/files.js'
 import { startAgent } from '../support/agent.js'
@@ -34,14 +35,16 @@ t.test('the commands in the Kubernetes and Compose manifests run', async (t) => 
   const set = documents('kubernetes.yaml').find(({ kind }) => kind === 'StatefulSet')
   const { containers, terminationGracePeriodSeconds } = set.spec.template.spec
   t.ok(terminationGracePeriodSeconds > 25, 'the grace period is long enough for a leave')
+  // The name of the headless service resolves to the first pod itself.
+  const endpoint = `127.0.0.1:${await freePort()}`
   const places: [string | RegExp, string][] = [
-    ['[$(POD_IP)]:7946', '127.0.0.1:0'],
+    ['[$(POD_IP)]:7946', endpoint],
     ['$(POD_NAME)', 'gyre-0'],
     ['$(POD_NAMESPACE)', 'shop'],
     ['/etc/gyre/key', pathTo(dir, 'key')],
     ['/var/lib/gyre/', `${dir}/`],
     ['[::]:9700', '127.0.0.1:0'],
-    ['--seed=gyre:7946', '--seed=127.0.0.1:1'],
+    ['--seed=gyre:7946', `--seed=${endpoint}`],
   ]
   const [, ...args] = containers[0].args.map((arg: string) => {
     return places.reduce((text, [from, to]) => text.replace(from, to), arg)

@@ -62,6 +62,11 @@ class StatefulSet {
     return this.get(pod, '/readyz')
   }
 
+  /** Only the admin port gives the reason why a pod is not ready. */
+  explain(pod: Pod): Promise<string> {
+    return this.get(pod, '/readyz', 9700)
+  }
+
   private async start(n: number, cutMs: number): Promise<Pod> {
     const ip = (this.ips[n] = `10.77.0.${++this.started}`)
     const host = await this.network.add({ addresses: [`${ip}/24`] })
@@ -77,6 +82,7 @@ class StatefulSet {
       MEMBER: `pod-${n}`,
       BIND: `${ip}:7946`,
       SEEDS: 'members:7946',
+      PAGE: '127.0.0.1:9700',
     }
     const service = this.network.start(host, [process.execPath, join(dir, 'main.js')], env)
     this.pods[n] = { host, service }
@@ -98,8 +104,8 @@ class StatefulSet {
   }
 
   /** Returns the responses to the paths that bash expands. A Node.js client would cost more CPU time. */
-  private get({ host }: Pod, paths: string): Promise<string> {
-    const request = `{ printf 'GET %s HTTP/1.0\\r\\n\\r\\n' $path >&0; cat; } <>/dev/tcp/127.0.0.1/3000`
+  private get({ host }: Pod, paths: string, port = 3000): Promise<string> {
+    const request = `{ printf 'GET %s HTTP/1.0\\r\\n\\r\\n' $path >&0; cat; } <>/dev/tcp/127.0.0.1/${port}`
     return this.network.run(host, [
       'bash',
       '--norc',
@@ -129,7 +135,8 @@ t.test(
     )
     await sleep(STOPPED_MS)
     t.equal(old.filter(({ service }) => service.child.killed).length, 1, 'one pod was stopped')
-    const response = await set.probe(set.pods[last])
+    t.match(await set.probe(set.pods[last]), /^HTTP\/1.1 503/)
+    const response = await set.explain(set.pods[last])
     t.match(response, /^HTTP\/1.1 503.*"visits" has not received its copies/s)
     for (const ip of set.ips.slice(0, last)) t.match(response, `${ip}:7946`)
     t.equal(await set.visit(2), USERS, 'the other pods keep serving')
