@@ -37,8 +37,8 @@ const SYSTEMS = {
 const DEFAULT_SYSTEMS = Object.keys(SYSTEMS).filter((name) => !SYSTEMS[name].isOptional)
 
 const DEFAULT_SIZES = {
-  warmUpRounds: 4,
-  rounds: 9,
+  warmUpRounds: 8,
+  rounds: 21,
   /** The duration of the throughput test in each round. */
   seconds: 0.4,
   concurrency: 128,
