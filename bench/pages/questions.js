@@ -29,7 +29,7 @@ gyre's throughput varies by a third between runs. Over a custom \`transport\`, e
     part: 'steady',
     peers: ['redlock'],
     note: `The alternative is one Redis server without persistence. Each call locks a key with redlock, reads and writes the key, and unlocks it. The memory store keeps two copies, whereas Redis keeps one.
-With \`keys\`, gyre is slower than unencrypted redlock on loopback, especially with few callers, because hardly any messages then share a socket write.
+gyre is slower than unencrypted redlock on loopback, especially with \`keys\` and few callers, because hardly any messages then share a socket write.
 Loopback hides round trips, of which an entity write needs at most two and redlock needs four. gyre is also slower after an idle period, as the last two rows show.`,
   },
 ]
