@@ -4,6 +4,9 @@ import { minDetectableSuspendMs, systemRuntime } from '../../lib/runtime/system-
 import { Backoff } from '../../lib/base/backoff.js'
 import { CoalescingTimer } from '../../lib/runtime/coalescing-timer.js'
 import { waitUntil } from '../../lib/runtime/waits.js'
+import { adaptConsole } from '../../lib/runtime/logger.js'
+import { Console } from 'node:console'
+import { PassThrough } from 'node:stream'
 import { EventEmitter, getEventListeners } from 'node:events'
 import { IntegerMap } from '../../lib/base/integer-map.js'
 import { CombinedAbortSignal, LazyAbortSignal, EventNotifier } from '../../lib/runtime/index.js'
@@ -180,3 +183,14 @@ t.test('waitUntil polls until the condition holds or the timeout expires', async
   t.same([await waitUntil(runtime, () => false, limits), now], [false, 50])
   t.same([await waitUntil(runtime, () => now === 70, limits), now], [true, 70])
 })
+
+t.test(
+  'a console prints only the message of a log entry, on the stream of its level',
+  async (t) => {
+    const [stdout, stderr] = [new PassThrough(), new PassThrough()]
+    const logger = adaptConsole(new Console(stdout, stderr))
+    for (const level of ['debug', 'info', 'warn', 'error'] as const)
+      logger[level]?.({ event: 'test' }, level)
+    t.same([String(stdout.read()), String(stderr.read())], ['debug\ninfo\n', 'warn\nerror\n'])
+  },
+)

@@ -119,6 +119,18 @@ t.test('late calls with a short timeout do not shorten the wait of other calls',
   t.notOk(reserve.isLate(5_700, 250, 5_000))
 })
 
+t.test('late calls with a short timeout do not prolong the limit for other calls', async (t) => {
+  for (const [timeoutMs, isProlonged] of [
+    [1_000, false],
+    [2_000, true],
+  ] as const) {
+    const reserve = new ReplyReserve()
+    reserve.raise(0, 5_000)
+    reserve.raise(2_400, timeoutMs)
+    t.equal(reserve.isLate(2_600, 1_000, 5_000), isProlonged, `a timeout of ${timeoutMs} ms`)
+  }
+})
+
 t.test('after an overload, regular batches that fit into their timeout succeed', async (t) => {
   const { loop, call, drain } = rig()
   const batch = async (size) => {

@@ -4,6 +4,7 @@ import {
   ReplayWindow,
   WINDOW_SIZE,
 } from '../../../lib/network/encryption/datagram-cipher.js'
+import { ConnectionCipher } from '../../../lib/network/encryption/connection-cipher.js'
 import { MixedModeDatagramCipher } from '../../../lib/network/encryption/mixed-mode-datagram-cipher.js'
 import { halfSipHash } from '../../../lib/network/encryption/half-siphash.js'
 import {
@@ -47,6 +48,11 @@ t.test('a key is 32 bytes or their base64 encoding', async (t) => {
   } catch (error) {
     t.notOk((error as Error).message.includes(secret), 'the error message does not contain the key')
   }
+})
+
+t.test('a key that is neither text nor bytes is rejected with its type', async (t) => {
+  const message = /expected base64 or a Uint8Array, got number/
+  t.throws(() => parseKey(7 as never), { code: 'BAD_OPTION', message })
 })
 
 t.test('a keyring installs, activates and removes keys', async (t) => {
@@ -439,4 +445,68 @@ t.test('a truncated or repeated first frame is rejected', async (t) => {
   const early = streams()
   early.frames[1].push(new Uint8Array(60))
   t.equal(await early.opener.receive(9), undefined, 'a response before any request is rejected')
+})
+
+t.test('a record carries several messages in one frame, and is accepted only once', async (t) => {
+  const deps = { keyring: new Keyring([one]), clusterName: say('test'), random }
+  const [opener, answerer] = [one.id, undefined].map((id) => new ConnectionCipher(deps, id, true))
+  answerer.decrypt(opener.encrypt([say('offer')])!)
+  opener.decrypt(answerer.encrypt([say('answer')])!)
+  const messages = [say('first'), say('second')]
+  const record = opener.encrypt(messages)!
+  t.notOk(record.includes('second'))
+  t.same(
+    answerer.decrypt(record)?.map((message) => Buffer.from(message)),
+    messages,
+  )
+  t.equal(answerer.decrypt(record), undefined)
+})
+
+/** Creates a connection whose initiator offers TLS. Every TLS handshake fails as not authentic. */
+function offeringTls(theirKey = one) {
+  const { ends, log } = pipe()
+  const dropped: string[] = []
+  const [opener, answerer] = [one, theirKey].map((key, side) => {
+    const inner: Stream = {
+      ...ends[side],
+      useCipher(cipher) {
+        inner.send = (message) => ends[side].send(cipher.encrypt([message]))
+      },
+      async useTls({ onInvalid }) {
+        onInvalid()
+        return false
+      },
+    }
+    const deps: EncryptedStreamDeps = {
+      inner,
+      allowsRecords: true,
+      keyring: new Keyring([key]),
+      clusterName: say('test'),
+      random,
+      onDropped: (why) => void dropped.push(`${side === 0 ? 'opener' : 'answerer'} ${why}`),
+      recordSalt: () => true,
+    }
+    return new EncryptedStream(deps, side === 0 ? key.id : undefined)
+  })
+  opener.offerTls()
+  opener.send(say('offer'))
+  opener.send(say('more'))
+  return { opener, answerer, log, dropped }
+}
+
+t.test('a failed TLS handshake withholds the response and the waiting messages', async (t) => {
+  const { opener, answerer, log, dropped } = offeringTls()
+  t.same(await answerer.receive(9), say('offer'))
+  answerer.acceptTls()
+  answerer.send(say('answer'))
+  t.equal(await opener.receive(9), undefined)
+  t.same(dropped, ['answerer key', 'opener key'])
+  t.equal(log.length, 2, 'only the offer and the response have been sent')
+})
+
+t.test('a plaintext refusal does not decline an offer of TLS', async (t) => {
+  const { opener, answerer, log } = offeringTls(two)
+  t.equal(await answerer.receive(9), undefined)
+  t.match(readRefusal((await opener.receive(9)) as Uint8Array), { reason: 'UNKNOWN_KEY' })
+  t.equal(log.length, 2, 'only the offer and the refusal have been sent')
 })

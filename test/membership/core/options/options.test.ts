@@ -1,5 +1,6 @@
 import { checkOption, resolveOptions } from '../../../../lib/base/option-validation.js'
 import {
+  memberProtocolOptions,
   PROFILES,
   type ProfileName,
   protocolOptions,
@@ -28,6 +29,16 @@ t.test('each profile is complete and valid, and invalid overrides are rejected',
     t.throws(() => protocolOptions('lan', overrides), { code: 'BAD_OPTION', message })
   }
   t.throws(() => protocolOptions('moon' as ProfileName), { code: 'BAD_OPTION', message: /"moon"/ })
+})
+
+t.test('a member rejects an option that exists only for the simulator', async (t) => {
+  const overrides = { periodMs: 1_000, buddy: false }
+  t.match(protocolOptions('lan', overrides), overrides)
+  t.throws(() => memberProtocolOptions('lan', overrides), {
+    code: 'BAD_OPTION',
+    message: /the option "buddy" exists only for the simulator's scenarios; delete it/,
+  })
+  t.equal(memberProtocolOptions('lan', { periodMs: 1_000 }).periodMs, 1_000)
 })
 
 t.test('option values are validated, and missing options get their defaults', async (t) => {

@@ -1,5 +1,9 @@
 import t from 'tap'
-import type { HeldSlot, RingMessage } from '../../../../lib/rings/ownership/index.js'
+import {
+  type HeldSlot,
+  OwnershipProtocol,
+  type RingMessage,
+} from '../../../../lib/rings/ownership/index.js'
 import { HandoffReceiver } from '../../../../lib/rings/ownership/handoff/handoff-receiver.js'
 import { HandoffSender } from '../../../../lib/rings/ownership/handoff/handoff-sender.js'
 import { OutgoingHandoffs } from '../../../../lib/rings/ownership/handoff/outgoing-handoffs.js'
@@ -9,7 +13,7 @@ import {
   type Term,
   OwnershipTermGenerator,
 } from '../../../../lib/rings/ownership/model/term.js'
-import { deaf, type Host } from '../helpers.js'
+import { deaf, enrolled, ONE_VOTER, rollOf, type Host } from '../helpers.js'
 
 const clock = new OwnershipTermGenerator('z', () => 1, 0)
 const view = { participants: ['z'], isGone: () => false }
@@ -229,4 +233,18 @@ t.test('slots that drain slowly do not block the other slots', async (t) => {
   sender.confirmed('b', 3)
   sender.start(0)
   t.same(log, ['1: 250', '4: 249'], 'slot 249 is still busy')
+})
+
+t.test('resuming the handoffs of a closed ring does not take its slots back', async (t) => {
+  const options = { ...ONE_VOTER, mode: 'available', voters: [] } as const
+  const own = { id: 'a', incarnation: 1, slots: 16, options, now: 0 }
+  const members = rollOf([enrolled('a')])
+  const protocol = new OwnershipProtocol({ host: deaf, work: deaf, view: members, ...own })
+  protocol.membersChanged(0)
+  protocol.tick(20)
+  t.equal(protocol.heldSlots.size, 16)
+  protocol.deferHandoffs([1])
+  protocol.close(false)
+  t.equal(protocol.resumeHandoffs(30, [1]), Infinity)
+  t.equal(protocol.heldSlots.size, 0)
 })

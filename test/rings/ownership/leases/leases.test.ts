@@ -196,3 +196,29 @@ t.test('an owner that has stalled releases its slots with the reason "stalled"',
   machine.tick(5_000)
   t.same(reasons, ['stalled'])
 })
+
+/** Creates member `a`, which has requested all slots. Its voter responds when `grant` is called. */
+function requesting(earlier: RingMessage) {
+  const sent: RingMessage[] = []
+  const host: Host = { ...deaf, send: (_to, message) => void sent.push(message) }
+  const protocol = withOneVoter(host, rollOf([enrolled('a'), enrolled('b', { state: 'faulty' })]))
+  protocol.receive(0, 'v', earlier)
+  protocol.membersChanged(0)
+  protocol.tick(20)
+  const grant = (): void => {
+    for (const { round, wants } of sent.splice(0).filter((message) => message.kind === 'ask')) {
+      const slots = wants.flatMap((want) => want.slots)
+      protocol.receive(30, 'v', { kind: 'grant', round, slots, seen: 0n })
+    }
+  }
+  return { protocol, grant }
+}
+
+t.test('a member that is shutting down declines the lease of a released slot', async (t) => {
+  const claims = [{ slots: [1, 2], holder: 'b', term: 5n }]
+  const [running, stopping] = [0, 1].map(() => requesting({ kind: 'claims', claims }))
+  stopping.protocol.prepareShutdown([])
+  for (const { grant } of [running, stopping]) grant()
+  t.equal(running.protocol.heldSlots.size, 16)
+  t.same([...stopping.protocol.heldSlots.keys()], [1, 2], 'it still takes over from a failed owner')
+})
