@@ -1,5 +1,6 @@
 import { PassThrough } from 'node:stream'
 import t from 'tap'
+import { withdrawUpgrade } from '../../lib/base/upgrade-withdrawal.js'
 import {
   type ObjectContext,
   type ObjectsOnRingOptions,
@@ -115,6 +116,16 @@ t.test('an open function that hangs times out, and its late object is closed', a
     await t.rejects(get('a'), { code: 'DEADLINE' })
     await get('a')
     t.same(log, ['open', 'close lost false', 'closed', 'open'])
+  })
+})
+
+t.test('a handoff does not wait for an open function that has already timed out', async (t) => {
+  await withRings(2, SMALL, async (world, [cluster], [ring, other]) => {
+    const { get } = track(cluster, ring, { timeoutMs: 2_000, opening: () => new Promise(() => {}) })
+    const key = keyOf(ring)
+    await t.rejects(get(key), { code: 'DEADLINE' })
+    cluster.setTraits({ weight: 0 })
+    await t.resolves(world.until(() => other.owns(key), 1_000))
   })
 })
 
@@ -317,6 +328,34 @@ t.test('a socket that nobody closes is destroyed before its object is closed', a
     await world.sleep(5_000)
     await cluster.leave()
     t.same(log, ['open', 'close shutdown true', 'destroyed true', 'closed'])
+  })
+})
+
+t.test('a socket keeps its object open until the socket has closed', async (t) => {
+  await withRings(1, SMALL, async (world, [cluster], [ring]) => {
+    const { objects, log } = track(cluster, ring, { idleMs: 100 })
+    const socket = new PassThrough()
+    void objects.attach('a', socket, () => {}).then(() => log.push('detached'))
+    await world.sleep(5_000)
+    t.same(log, ['open'])
+    socket.destroy()
+    await world.sleep(200)
+    t.same(log, ['open', 'detached', 'close idle true', 'closed'])
+  })
+})
+
+t.test('a withdrawn upgrade does not wait for its object, and its work is skipped', async (t) => {
+  await withRings(1, SMALL, async (world, [cluster], [ring]) => {
+    const opening = (): Promise<void> => world.sleep(1_000)
+    const { objects, log } = track(cluster, ring, { idleMs: 0, opening })
+    const socket = new PassThrough()
+    void objects.attach('a', socket, () => log.push('work')).then(() => log.push('withdrawn'))
+    await world.sleep(100)
+    t.ok(withdrawUpgrade(socket))
+    await world.sleep(100)
+    t.same(log, ['open', 'withdrawn'])
+    await world.sleep(2_000)
+    t.same([log.slice(2), socket.destroyed], [['close idle true', 'closed'], false])
   })
 })
 
