@@ -61,10 +61,13 @@ export class Fleet {
     for (const index of this.nodes) this.world.stepClock(index, seconds)
   }
 
+  scheduler(index = 0) {
+    return this.world.node(index).cluster[Symbol.for('gyre.attachments')].values.get('scheduler')
+  }
+
   /** The entity type of the schedules, on which the commands operate. */
   type(index = 0) {
-    const attachments = this.world.node(index).cluster[Symbol.for('gyre.attachments')]
-    return attachments.values.get('scheduler').type
+    return this.scheduler(index).type
   }
 
   owner(name, index = 0): number {

@@ -5,12 +5,14 @@ import { HostDocuments } from '../../../lib/adapters/cron/host-documents.js'
 /** Returns the documents of directly connected hosts, and a function that lets those hosts exchange them. */
 function connect(ids: string[]) {
   const handlers = new Map()
+  const malformed: string[] = []
   let now = 0
   const othersOf = (id): any[] => ids.filter((one) => one !== id).map((one) => ({ id: one }))
   const hosts = ids.map((id) => {
     const peers: any = {
       self: { id },
       clock: { now: () => now },
+      countMalformed: () => malformed.push(id),
       handle: (_, handler) => handlers.set(id, handler),
       request: async (to, _, body) => handlers.get(to)(body, id),
     }
@@ -22,7 +24,7 @@ function connect(ids: string[]) {
     hosts.forEach((host, at) => host.tick(othersOf(ids[at])))
     await tick()
   }
-  return { hosts, exchange }
+  return { hosts, exchange, handlers, malformed }
 }
 
 t.test('equal documents are held once, and a change affects only its own host', async (t) => {
@@ -42,4 +44,21 @@ t.test('equal documents are held once, and a change affects only its own host', 
   a.set('job', undefined)
   await exchange()
   t.equal(b.of('a').size, 0)
+})
+
+t.test('a malformed document is counted, and does not replace the previous one', async (t) => {
+  const { hosts, exchange, handlers, malformed } = connect(['a', 'b'])
+  const [a, b] = hosts
+  a.set('job', { hour: 1 })
+  await exchange()
+  const bodies = [
+    'not JSON',
+    '{ "revision": 9 }',
+    '{ "revision": "9", "entries": [] }',
+    '{ "revision": 9, "entries": [[1, {}]] }',
+    '{ "revision": 9, "entries": [["job", 1]] }',
+  ]
+  for (const body of bodies) handlers.get('b')(Buffer.from(body), 'a')
+  t.same(malformed, Array(bodies.length).fill('b'))
+  t.same([...b.of('a')], [['job', { hour: 1 }]])
 })

@@ -378,6 +378,115 @@ t.test('the status and the metrics show the last and the next run', async (t) =>
   )
 })
 
+t.test('the status shows the due time of a run until that run has ended', async (t) => {
+  const job = { expression: '* * * * *', work: () => sleep(10_000) }
+  await withFleet(
+    { nodes: 1 },
+    () => ({ job }),
+    async (fleet, world) => {
+      await world.until(() => fleet.attempts.length === 1, 70_000)
+      await world.sleep(5_000)
+      t.equal(fleet.gauges('job').currentRunSeconds, fleet.attempts[0].dueAt / 1_000)
+      await world.sleep(10_000)
+      t.equal(fleet.gauges('job').currentRunSeconds, undefined)
+    },
+  )
+})
+
+t.test('a problem names three schedules, and counts the others', async (t) => {
+  const release = () => Object.fromEntries([...'abcde'].map((name) => [name, every(10)]))
+  await withFleet({ nodes: 1 }, release, async (fleet, world) => {
+    for (const name of 'abcde') await fleet.type().tasks.pause({ name })
+    await world.sleep(80_000)
+    const message = 'the schedules "a", "b", "c" and 2 more are more than a minute behind'
+    t.match(fleet.status().troubles, [{ code: 'SCHEDULES_BEHIND', message }])
+  })
+})
+
+t.test('a paused run waits for its time again if the clock has been set back', async (t) => {
+  await withFleet(
+    { nodes: 1 },
+    () => ({ job: { expression: '@daily' } }),
+    async (fleet, world) => {
+      const dueAt = fleet.gauges('job').nextRunSeconds * 1_000
+      await fleet.type().tasks.pause({ name: 'job' })
+      fleet.stepClocks(DAY_S)
+      await world.until(async () => (await listed(fleet, undefined)).length === 1, 90_000)
+      fleet.stepClocks(-DAY_S)
+      await fleet.type().tasks.resume({ name: 'job' })
+      await world.sleep(10_000)
+      t.same([fleet.attempts, await listed(fleet, undefined)], [[], []])
+      fleet.stepClocks(DAY_S)
+      await world.sleep(90_000)
+      t.same(fleet.finished('job'), [dueAt])
+    },
+  )
+})
+
+t.test('a schedule that is declared during an outage of the store starts after it', async (t) => {
+  const faults = [{ kind: 'store', atMs: 0, forMs: 90_000 }]
+  await withFleet(
+    { nodes: 1, faults },
+    () => ({ job: every(10) }),
+    async (fleet, world) => {
+      await world.sleep(80_000)
+      t.same([fleet.attempts, fleet.gauges('job')], [[], {}])
+      t.notOk(fleet.problems().includes('SCHEDULES_BEHIND'), 'no due time is known yet')
+      await world.until(() => fleet.finished('job').length === 3, 120_000)
+      t.same(gapsOf(fleet.finished('job')), [10_000])
+    },
+  )
+})
+
+t.test('the status keeps showing a schedule while it moves to another owner', async (t) => {
+  await withFleet(
+    { nodes: 2 },
+    () => ({ job: { expression: '@yearly' } }),
+    async (fleet, world) => {
+      const [former, before] = [fleet.owner('job'), fleet.gauges('job')]
+      t.ok(before.nextRunSeconds > Date.now() / 1_000)
+      world.node(former).run(() => world.node(former).cluster.setTraits({ weight: 0.001 }))
+      await world.until(() => fleet.owner('job', former) !== former, 30_000)
+      t.same(fleet.gauges('job', former), before)
+    },
+  )
+})
+
+t.test('a review that fails is repeated, and keeps the previous status', async (t) => {
+  await withFleet(
+    { nodes: 1 },
+    () => ({ job: { expression: '@yearly' } }),
+    async (fleet, world) => {
+      const before = fleet.gauges('job')
+      let reviews = 0
+      const review = () => (reviews++, Promise.reject(new Error('the entity cannot be loaded')))
+      const { restore } = t.capture(fleet.type(), 'get', () => ({ review }))
+      fleet.scheduler().changed('job')
+      await world.until(() => reviews === 3, 20_000)
+      t.same(fleet.gauges('job'), before)
+      restore()
+    },
+  )
+})
+
+t.test('a member refuses more than 10,000 schedules', async (t) => {
+  await withFleet(
+    { nodes: 1 },
+    () => ({ job: every(10) }),
+    async (fleet, world) => {
+      // `schedule()` would spend seconds on validating this many expressions.
+      const scheduler = fleet.scheduler()
+      const declare = (at) => scheduler.declare(`job${at}`, scheduler.timingsOf('job')[0], String)
+      for (let at = 2; at <= 10_000; at++) declare(at)
+      t.throws(() => declare(10_001), {
+        code: 'BAD_OPTION',
+        message: /already has 10000 schedules/,
+      })
+      world.kill(0)
+    },
+  )
+})
+
 t.test('idle schedules make no calls', async (t) => {
   const release = () => ({ a: { expression: '@yearly' }, b: { expression: '@monthly' } })
   await withFleet({}, release, async (fleet, world) => {

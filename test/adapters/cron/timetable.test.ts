@@ -70,6 +70,11 @@ t.test('the latest of millions of missed times is found without visiting them', 
   t.equal(latestTime(timingOf('@monthly'), first, first), first)
 })
 
+t.test('the latest missed time is found if a long gap follows it', async (t) => {
+  const [first, until] = ['2027-01-01T00:00Z', '2027-12-31T00:00Z'].map(Date.parse)
+  t.equal(latestTime(timingOf('0 0 1-3 1 *'), first, until), Date.parse('2027-01-03T00:00Z'))
+})
+
 t.test('a timetable agrees with a list of all due times, however its timing changes', async (t) => {
   const step = fc.record({
     ms: fc.oneof(fc.constantFrom(0, 1_000, 2_000), fc.nat(20_000)),
@@ -117,6 +122,7 @@ t.test('a mistake is rejected when the schedule is declared', async (t) => {
       [() => declare('a', '@daily', { timeZone: 'UTC' }), /did you mean timezone/],
       [() => declare('a', '@daily', { missed: 'none' }), /missed/],
       [() => declare('a', '@daily', { store: undefined }), /the option store is missing/],
+      [() => schedule(cluster, 'a', '@daily', String, undefined), /the option store is missing/],
       [() => declare('a', '@daily', { store: memoryStore() }), /uses another store/],
     ]) {
       t.throws(mistake, { code: 'BAD_OPTION', message })
