@@ -20,3 +20,9 @@ t.test('a truncated message is rejected', async (t) => {
     t.throws(() => decodeMessage(encoded.subarray(0, length), 0), Error, `${length} bytes`)
   }
 })
+
+t.test('a binary value whose path is not in the message is rejected', async (t) => {
+  const encoded = encodeMessage({ data: Buffer.from('tea') }, 0)
+  encoded.write('"date"', encoded.lastIndexOf('"data"'))
+  t.throws(() => decodeMessage(encoded, 0), /a binary value has an invalid path/)
+})
