@@ -1,5 +1,7 @@
 import t from 'tap'
 import { simulate } from '../../../../sim/index.js'
+import { guardedEmit } from '../../../../sim/simulate/context/stray-errors.js'
+import { running } from '../../exec/programs.js'
 import { ESCAPES, escapeFromTurn, openLeaks } from '../leaky-entity.js'
 
 // Tap's own listeners stay installed, so an error that reached them would fail the test.
@@ -84,4 +86,19 @@ t.test('the queues still pass arguments, and reject what is not a function', asy
     t.equal(await new Promise((resolve) => process.nextTick(resolve, 7)), 7)
     t.throws(() => queueMicrotask(7 as never), { code: 'ERR_INVALID_ARG_TYPE' })
   })
+})
+
+t.test('an uncaught exception reaches only the listeners of its own process', async (t) => {
+  const code = `process.on('uncaughtException', ({ message }) => console.log(message))
+    setInterval(() => {}, 500)`
+  const real: string[] = []
+  const emit = guardedEmit((_, error) => real.push((error as Error).message) > 0)
+  emit('uncaughtException', new Error('from the test runner'))
+  const output = await running(t, { 'main.cjs': code }, (world) => {
+    emit('uncaughtException', new Error('from the test'))
+    world.node(0).run(() => emit('uncaughtException', new Error('from the process')))
+    return world.node(0).output
+  })
+  t.same(real, ['from the test runner', 'from the test'])
+  t.same(output, ['from the process'])
 })

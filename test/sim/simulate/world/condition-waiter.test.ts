@@ -1,3 +1,4 @@
+import { AsyncResource } from 'node:async_hooks'
 import t from 'tap'
 import { simulate } from '../../../../sim/index.js'
 
@@ -42,4 +43,21 @@ t.test('a test that ends during a wait fails, unless something awaits that wait'
     async (world) => void world.node(0).run(() => never(world)),
   ])
     await t.resolves(run(main), String(main))
+})
+
+t.test('until without a deadline waits for an evaluation of any length', (t) =>
+  run(async (world) => {
+    await world.until(() => world.sleep(30_000).then(() => true), Infinity)
+    t.equal(world.now, 30_000)
+  }),
+)
+
+t.test('the deadline also applies to a call from outside the simulated code', (t) => {
+  const outside = new AsyncResource('outside')
+  return run(async (world) => {
+    const hang = () => world.until(() => new Promise(() => {}), 1_000)
+    const failure = outside.runInAsyncScope(hang).catch(({ message }) => [world.now, message])
+    await world.sleep(2_000)
+    t.match(await failure, [1_011, /still false after 1000 ms/])
+  })
 })

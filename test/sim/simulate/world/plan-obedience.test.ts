@@ -109,6 +109,7 @@ t.test('a fault or an option that the simulator cannot follow is rejected', asyn
     [{ swarm: { untilMs: '40s' } }, 'swarm.untilMs: expected a non-negative number'],
     [plan({ kind: 'kill', nodes, forMs: 30_000 }), 'use with: { down: 30000 }'],
     [plan({ kind: 'step', nodes, forMs: 9 }), 'use with: { back: 9 }'],
+    [plan({ kind: 'join', nodes, forMs: 9 }), 'not accept "forMs"; remove that field'],
     [plan({ kind: 'loss', nodes }), 'not accept "nodes"; use "from" and "to"'],
     [plan({ kind: 'isolate', nodes, to: [1] }), 'not accept "to"; use "nodes"'],
     [plan({ kind: 'packet', from: [1] }), 'not accept "from"'],
