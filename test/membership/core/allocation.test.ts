@@ -5,14 +5,14 @@ import '../../support/children.js'
 t.test('receive and tick do not allocate over a million calls', async (t) => {
   const env = { PATH: process.env.PATH }
   const args = [
-    '--expose-gc',
+    '--single-threaded',
     '--import=./test/typescript.mjs',
     'test/membership/core/allocation-probe.js',
   ]
   const printed = execFileSync(process.execPath, args, { encoding: 'utf8', env })
   const { receive, tick } = JSON.parse(printed) as { receive: number; tick: number }
   t.ok(receive < 1, `${receive} bytes per datagram`)
-  // One object per call would take at least 16 bytes. Noise from the JIT compiler varies between
-  // 0.4 and 4.1 bytes.
-  t.ok(tick < 8, `${tick} bytes per tick, including suspicions and verdicts`)
+  // One object per call would take at least 16 bytes. Node.js 24 allocates one closure's scope
+  // per minute, which amounts to 1 byte per tick.
+  t.ok(tick < 2, `${tick} bytes per tick, including the ping and the ack of its probe`)
 })

@@ -1,26 +1,11 @@
 // Prints the mean number of heap bytes that a lookup allocates, over 250,000 lookups.
-// allocation.test.ts runs this script with `node --expose-gc` in a separate process, because
-// coverage instrumentation would allocate.
+// allocation.test.ts runs this script in a separate process, because coverage instrumentation would
+// allocate.
 import { joinCluster } from 'gyre'
 import { Ring } from 'gyre/ring'
+import { bytesPerCall } from '../../support/allocation.js'
 
-/**
- * Measures the bytes allocated per lookup. The JIT compiler allocates intermittently, so this
- * function takes up to ten measurements and returns the lowest. It stops early if a measurement
- * shows no allocation.
- */
-function bytesPerCall(lookUp, keys) {
-  let least = Infinity
-  // On a busy machine, the JIT compiler may need several rounds to finish.
-  for (let round = 0; round < 10 && least >= 1; round++) {
-    globalThis.gc()
-    const before = process.memoryUsage().heapUsed
-    // A for-of loop would allocate an iterator result per key until it has been fully optimised.
-    for (let i = 0; i < 25 * keys.length; i++) lookUp(keys[i % keys.length])
-    least = Math.min(least, (process.memoryUsage().heapUsed - before) / (25 * keys.length))
-  }
-  return least
-}
+const bytesPerLookup = (lookUp, keys) => bytesPerCall(250_000, (i) => lookUp(keys[i % keys.length]))
 
 const numbers = Array.from({ length: 10_000 }, (_, i) => i * 7_919)
 const texts = numbers.map((n) => `tenant-17/session-${String(n).padStart(7, '0')}`)
@@ -34,11 +19,11 @@ await shared.settled()
 
 console.log(
   JSON.stringify({
-    texts: bytesPerCall((key) => ring.owner(key), texts),
-    bytes: bytesPerCall((key) => ring.owner(key), bytes),
-    numbers: bytesPerCall((key) => ring.owner(key), numbers),
-    slots: bytesPerCall((key) => ring.slotOf(key), texts),
-    cluster: bytesPerCall((key) => shared.owner(key), texts),
+    texts: bytesPerLookup((key) => ring.owner(key), texts),
+    bytes: bytesPerLookup((key) => ring.owner(key), bytes),
+    numbers: bytesPerLookup((key) => ring.owner(key), numbers),
+    slots: bytesPerLookup((key) => ring.slotOf(key), texts),
+    cluster: bytesPerLookup((key) => shared.owner(key), texts),
   }),
 )
 await cluster.close()

@@ -4,7 +4,7 @@ import '../../support/children.js'
 
 t.test('lookups do not allocate for any kind of key', async (t) => {
   const env = { PATH: process.env.PATH }
-  const args = ['--expose-gc', 'test/rings/placement/allocation-probe.js']
+  const args = ['--single-threaded', 'test/rings/placement/allocation-probe.js']
   const printed = execFileSync(process.execPath, args, { encoding: 'utf8', env })
   const figures = JSON.parse(printed) as Record<string, number>
   for (const [kind, bytes] of Object.entries(figures))
