@@ -7,6 +7,7 @@ import { waitUntil } from '../../lib/runtime/waits.js'
 import { adaptConsole } from '../../lib/runtime/logger.js'
 import { Console } from 'node:console'
 import { PassThrough } from 'node:stream'
+import { text } from 'node:stream/consumers'
 import { EventEmitter, getEventListeners } from 'node:events'
 import { IntegerMap } from '../../lib/base/integer-map.js'
 import { CombinedAbortSignal, LazyAbortSignal, EventNotifier } from '../../lib/runtime/index.js'
@@ -191,6 +192,6 @@ t.test(
     const logger = adaptConsole(new Console(stdout, stderr))
     for (const level of ['debug', 'info', 'warn', 'error'] as const)
       logger[level]?.({ event: 'test' }, level)
-    t.same([String(stdout.read()), String(stderr.read())], ['debug\ninfo\n', 'warn\nerror\n'])
+    t.same([await text(stdout.end()), await text(stderr.end())], ['debug\ninfo\n', 'warn\nerror\n'])
   },
 )
