@@ -86,10 +86,9 @@ function hasRepairedFailures(figure, oldRuns, newRuns) {
   return kind === 'longest' && oldRuns.every(hasFailures) && newRuns.every(isPrompt)
 }
 
-/** Returns the largest value that is intended instead of `value`, or 0 if no difference is intended. */
-function intendedLimit({ intended = [] }, program, figure, value) {
-  const entry = intended.find((one) => one.figure === figure && one.appliesTo(program))
-  return (entry?.maxRatio ?? 0) * (value || 1)
+function intendedIncrease({ intended = [] }, program, figure) {
+  const entry = intended.find((one) => one.figures.test(figure) && one.appliesTo(program))
+  return entry?.increase(program) ?? 0
 }
 
 /** Returns whether the best run of the new build is worse than the worst run of the old build. */
@@ -99,8 +98,8 @@ function isWorse(builds, program, figure, oldRuns, newRuns) {
   if (hasRepairedFailures(figure, oldRuns, newRuns)) return false
   const [lower, higher] = isMoreBetter ? [newRuns, oldRuns] : [oldRuns, newRuns]
   const low = Math.max(...valuesOf(figure, lower))
-  const high = Math.min(...valuesOf(figure, higher))
-  return high > Math.max(ratio * low, low + difference, intendedLimit(builds, program, figure, low))
+  const high = Math.min(...valuesOf(figure, higher)) - intendedIncrease(builds, program, figure)
+  return high > Math.max(ratio * low, low + difference)
 }
 
 async function isNewViolation(builds, program, figure) {
@@ -159,9 +158,9 @@ async function compareMeans(builds, samples, figure) {
   const maxRatio = 1 + (ratio - 1) / Math.min(2, Math.sqrt(samples.length))
   function costsOf(program, runs) {
     const [old, current] = valuesOf(figure, runs)
-    const isIntended = current > old && current <= intendedLimit(builds, program, figure, old)
+    const excused = Math.min(intendedIncrease(builds, program, figure), Math.max(0, current - old))
     // Without the offset, a change from 0 to 1 would outweigh all other programs.
-    return [old, isIntended ? old : current].map((value) => Math.max(0, value) + difference)
+    return [old, current - excused].map((value) => Math.max(0, value) + difference)
   }
   const finding = { figure, old: [], new: [] }
   for (const seed of SEEDS) {

@@ -109,16 +109,17 @@ t.test('a violation that the old build shows too must be worse on all seeds', as
   t.same(await worse(runsOf(0, 1), runsOf(3)), ['stale state'])
 })
 
-t.test('an intended difference covers one figure of some programs, up to its ratio', async (t) => {
+t.test('an intended difference covers one figure of some programs, up to its size', async (t) => {
   const old = [{ 'store reads': 100, 'store writes': 100 }]
-  const entry = { figure: 'store reads', maxRatio: 2, appliesTo: () => true }
+  const entry = { figures: /^store reads/, increase: () => 80, appliesTo: () => true }
   t.same(await worse(old, [{ 'store reads': 200, 'store writes': 200 }], [entry]), ['store writes'])
   t.same(await worse(old, [{ 'store reads': 201 }], [entry]), ['store reads'])
   t.same(await worse(old, [{ 'store reads': 200 }], [{ ...entry, appliesTo: () => false }]), [
     'store reads',
   ])
-  for (const { figure, reason, maxRatio } of INTENDED_DIFFERENCES) {
-    t.ok(reason && Number.isFinite(maxRatio), `"${figure}" has a reason and a largest ratio`)
+  for (const { figures, reason, increase } of INTENDED_DIFFERENCES) {
+    const isBounded = fixedPrograms.every((program: object) => Number.isFinite(increase(program)))
+    t.ok(reason && isBounded, `${figures} has a reason and a size`)
   }
 })
 
@@ -148,7 +149,7 @@ t.test('the costs of saturated programs are judged together', async (t) => {
   t.ok(await isReported([1.15, 1.15, 1.15, 1.15]), 'all programs are slightly worse')
   t.ok(await isReported([2, 1, 1, 1]), 'one program is much worse')
   t.notOk(await isReported([2, 1, 1, 1], 3), 'the last seed clears the figure')
-  const intended = [{ figure: 'store reads', maxRatio: 2, appliesTo: () => true }]
+  const intended = [{ figures: /^store reads/, increase: () => 1_000, appliesTo: () => true }]
   t.notOk(await isReported([2, 2], 4, intended), 'the difference is intended')
-  t.ok(await isReported([3, 3], 4, intended), 'the difference exceeds its ratio')
+  t.ok(await isReported([3, 3], 4, intended), 'the difference exceeds its size')
 })
