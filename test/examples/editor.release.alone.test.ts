@@ -14,7 +14,8 @@ import { raw } from '../support/raw.js'
 import { until } from '../support/until.js'
 
 // Runs the editor example with real Hocuspocus clients. With a number as its argument, this file
-// repeats the deploy that many times, and also checks that a naive server fails.
+// repeats the deploy that many times, and also checks that a naive server fails. The file runs
+// alone, because a process that is starved for 2 s is declared faulty while its documents are open.
 
 const RUNS = Number(process.argv[2] ?? 1)
 const CHROMIUM = '/usr/bin/chromium'
@@ -84,15 +85,15 @@ function connect(port: number, name: string) {
   return { socket, provider, synced, close }
 }
 
-/** Counts how often a document was opened while another process still had it open. */
-function overlapsOf(processes: readonly ExampleProcess[]): number {
+/** Lists when a document was opened while another process still had it open. */
+function overlapsOf(processes: readonly ExampleProcess[]): string[] {
   const events = processes.flatMap(({ lines }) => lines.slice(1)) as Record<string, any>[]
   const open = new Set<string>()
-  let overlaps = 0
+  const overlaps: string[] = []
   const isOpen = ({ event }: Record<string, any>): number => Number(event === 'open')
   for (const one of events.sort((a, b) => a.at - b.at || isOpen(a) - isOpen(b))) {
     if (!isOpen(one)) open.delete(one.name)
-    else if (open.has(one.name)) overlaps++
+    else if (open.has(one.name)) overlaps.push(`${one.name} after ${one.at - events[0].at} ms`)
     else open.add(one.name)
   }
   return overlaps
@@ -160,7 +161,7 @@ for (let run = 1; run <= RUNS; run++) {
     `a rolling restart and a new process lose no acknowledged edit (${run})`,
     slow(),
     async (t) => {
-      t.same(await deploy(t), { lost: 0, overlaps: 0 })
+      t.same(await deploy(t), { lost: 0, overlaps: [] })
     },
   )
 }
@@ -168,7 +169,7 @@ for (let run = 1; run <= RUNS; run++) {
 if (RUNS > 1) {
   t.test('a server without objectsOnRing fails the same checks', slow(), async (t) => {
     const { lost, overlaps } = await deploy(t, '../test/examples/naive-editor.js')
-    t.ok(lost + overlaps > 0)
+    t.ok(lost + overlaps.length > 0)
   })
 }
 
