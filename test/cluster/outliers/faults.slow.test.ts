@@ -16,6 +16,13 @@ t.test('a member with heavy loss yields, unless flapDamping is off', async (t) =
   t.ok(2 * on.failed < off.failed, `${on.failed} requests fail instead of ${off.failed}`)
 })
 
+t.test('a member that loses 80 % of its output yields within 45 s', async (t) => {
+  for (let seed = 1; seed <= rounds(30, 3); seed++) {
+    const { yielders } = await run({ nodes: 5, seed, faults: { output: [80] }, seconds: 45 })
+    t.equal(yielders, 1, `seed ${seed}`)
+  }
+})
+
 for (const service of ['database', 'memory'].slice(0, rounds(2, 1))) {
   t.test(
     `a yield and a return lose no write, and use no retry of a task (${service})`,

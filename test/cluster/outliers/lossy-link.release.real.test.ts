@@ -5,7 +5,7 @@ import t from 'tap'
 import { NetworkNamespace, withoutNamespaces } from '../../support/namespace.js'
 import { until } from '../../support/until.js'
 
-const OPTIONS = { skip: withoutNamespaces(), timeout: 400_000 }
+const OPTIONS = { skip: withoutNamespaces(), timeout: 480_000 }
 const LOSS = { fault: '80 % loss', match: 'numgen random mod 100 < 80', bytes: 1 }
 const CASES = [
   { ...LOSS, thread: false },
@@ -52,7 +52,8 @@ for (const { fault, match, bytes, isTwoWay, thread } of CASES) {
     for (const receiver of receivers) receiver.rules(`iifname "wire" ${match} drop`)
     const brokenAt = Date.now()
     const firstSighting = () => peers.flat().find(({ at, seesYield }) => at > brokenAt && seesYield)
-    await until(() => firstSighting() !== undefined, 45_000)
+    // The time depends on which packets are lost, so faults.slow.test.ts checks it with fixed seeds.
+    await until(() => firstSighting() !== undefined, 120_000)
     const yieldedAt = firstSighting().at
     await sleep(45_000)
 
