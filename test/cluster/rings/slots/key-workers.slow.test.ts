@@ -107,6 +107,18 @@ t.test('a worker may change the list, and a higher token restarts the workers', 
   })
 })
 
+t.test('an abort listener may restore a key before its worker has been stopped', async (t) => {
+  await withRings(1, { slots: 1 }, async (world, _, rings) => {
+    const { starts, set, acting } = follow(rings)
+    set(['a', 'b', 'c'])
+    await world.sleep(1)
+    starts[0].own.signal.addEventListener('abort', () => set(['b', 'd']))
+    set(['c', 'e'])
+    await world.sleep(1)
+    t.same([starts.length, acting()], [4, ['b', 'd']])
+  })
+})
+
 t.test('the list survives a new generation with another number of slots', async (t) => {
   await withRings(2, {}, async (world, clusters, [first, second]) => {
     await second.leave()
