@@ -49,6 +49,16 @@ export class Pacer {
   }
 
   /**
+   * Like `run` for each item, in order. The steps share one function, because the garbage collector
+   * would block for long to move a function for each of many items. The array must not change.
+   */
+  runEach<T>(urgency: Urgency, items: readonly T[], step: (item: T) => void): void {
+    let next = 0
+    const runNext = (): void => step(items[next++])
+    items.forEach(() => this.run(urgency, runNext))
+  }
+
+  /**
    * Like `run`, but keeps the caller's async context, and resolves with the step's result. The step
    * also waits until `isReady` returns true immediately before the call.
    */

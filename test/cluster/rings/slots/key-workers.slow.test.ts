@@ -107,7 +107,7 @@ t.test('a worker may change the list, and a higher token restarts the workers', 
   })
 })
 
-t.test('an abort listener may restore a key before its worker has been stopped', async (t) => {
+t.test('a key that an abort listener restores gets one new worker', async (t) => {
   await withRings(1, { slots: 1 }, async (world, _, rings) => {
     const { starts, set, acting } = follow(rings)
     set(['a', 'b', 'c'])
@@ -115,7 +115,7 @@ t.test('an abort listener may restore a key before its worker has been stopped',
     starts[0].own.signal.addEventListener('abort', () => set(['b', 'd']))
     set(['c', 'e'])
     await world.sleep(1)
-    t.same([starts.length, acting()], [4, ['b', 'd']])
+    t.same([starts.length, acting().toSorted()], [5, ['b', 'd']])
   })
 })
 
