@@ -119,6 +119,24 @@ t.test('a key that an abort listener restores gets one new worker', async (t) =>
   })
 })
 
+t.test('a member that a listener closes acquires nothing more, and starts no worker', async (t) => {
+  await simulate({ nodes: 1, seed: 1 }, async (world) => {
+    const [cluster] = await world.joinAll()
+    const ring = cluster.ring('jobs', { slots: 4 })
+    let acquisitions = 0
+    ring.on('acquire', () => {
+      acquisitions++
+      void cluster.close()
+    })
+    const { set, starts } = follow([ring])
+    set(keysUpTo(10))
+    await world.sleep(3_000)
+    set(keysUpTo(20))
+    await world.sleep(1)
+    t.same([acquisitions, starts.length], [1, 0])
+  })
+})
+
 t.test('the list survives a new generation with another number of slots', async (t) => {
   await withRings(2, {}, async (world, clusters, [first, second]) => {
     await second.leave()
