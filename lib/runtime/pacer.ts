@@ -49,8 +49,8 @@ export class Pacer {
   }
 
   /**
-   * Like `run` for each item, in order. The steps share one function, because the garbage collector
-   * would block for long to move a function for each of many items. The array must not change.
+   * Runs a step for each item, in order. The array must not change afterwards. All steps share one
+   * closure, because a closure for each item would lengthen the pauses of the garbage collector.
    */
   runEach<T>(urgency: Urgency, items: readonly T[], step: (item: T) => void): void {
     let next = 0
