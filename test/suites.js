@@ -89,7 +89,6 @@ const filesOf = (suite) => TEST_FILES.filter((file) => suiteOf(file) === suite)
  *   least that of `slow`.
  * @property {readonly string[]} [extras] The folders of extras/ whose packages the files import.
  * @property {boolean} [isCovered] Whether the suite counts towards `npm run coverage`.
- * @property {boolean} [prefersNewestNode] Whether the slow files run on the Node.js of the extras, which is faster.
  * @property {Record<string, string>} [env]
  */
 
@@ -107,7 +106,6 @@ export const SUITES = {
     extras: LONG_EXTRAS,
     timeoutSeconds: 2_400,
     isCovered: true,
-    prefersNewestNode: true,
   },
   long: {
     files: filesOf('long'),
@@ -120,7 +118,6 @@ export const SUITES = {
     files: filesOf('twins'),
     extras: LONG_EXTRAS,
     timeoutSeconds: 2_400,
-    prefersNewestNode: true,
   },
   'release-check': {
     // CI runs only the first installation of install.real.test.ts.
@@ -134,7 +131,6 @@ export const SUITES = {
   rounds: {
     files: TEST_FILES.filter((file) => hasRounds(file) && !hasOwnCheck(file)),
     timeoutSeconds: 3_600,
-    prefersNewestNode: true,
     env: { TEST_ROUNDS: 'all' },
   },
   networks: {

@@ -7,7 +7,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { noPostgres, startPostgres } from '../../test/support/postgres.js'
 import { noRedis, startRedis, WITHOUT_LOG } from '../../test/support/redis.js'
-import { noSqlite } from '../../test/support/runtimes.js'
 import { until } from '../../test/support/until.js'
 import { freePort } from '../report.js'
 
@@ -89,7 +88,7 @@ const redis = {
 /** The server of each system that needs one. */
 const SERVERS = {
   sqlite: {
-    isInstalled: noSqlite === undefined,
+    isInstalled: true,
     start() {
       const folder = mkdtempSync(join(tmpdir(), 'gyre-sqlite-'))
       return { address: join(folder, 'data.db'), stop: () => rmSync(folder, { recursive: true }) }

@@ -1,7 +1,6 @@
 import { fork } from 'node:child_process'
 import { randomBytes, randomUUID } from 'node:crypto'
 import { once } from 'node:events'
-import { NODE_WITH_SQLITE } from '../../test/support/runtimes.js'
 import { freePort, sleep } from '../report.js'
 import { CURRENT_BUILD } from './build.js'
 import { checkHistory } from './history.js'
@@ -15,11 +14,11 @@ export class AppProcess {
   #pending = new Map()
   #nextId = 0
 
-  constructor(build, execPath, onOperations, program = MEMBER, flags = [], namespace) {
+  constructor(build, onOperations, program = MEMBER, flags = [], namespace) {
     // If ENTITY_PROFILES names a folder, each process that is not killed writes a CPU profile there.
     const folder = process.env.ENTITY_PROFILES
     const profile = folder === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${folder}`]
-    const node = [execPath ?? process.execPath, '--expose-gc', ...flags, ...profile]
+    const node = [process.execPath, '--expose-gc', ...flags, ...profile]
     const command = namespace === undefined ? node : ['ip', 'netns', 'exec', namespace, ...node]
     this.child = fork(program, [build], {
       execPath: command[0],
@@ -108,10 +107,9 @@ export class Service {
   }
 
   #spawn() {
-    const node = this.#options.system === 'sqlite' ? NODE_WITH_SQLITE : process.execPath
     const record = (operations) => this.operations.push(...operations)
     const { namespace } = this.#hosts[this.#processes.length] ?? {}
-    const app = new AppProcess(this.build, node, record, MEMBER, this.#flags, namespace)
+    const app = new AppProcess(this.build, record, MEMBER, this.#flags, namespace)
     this.#processes.push(app)
     return app
   }

@@ -2,7 +2,6 @@
 import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import { NODE_WITH_SQLITE } from '../../test/support/runtimes.js'
 import { baselineFolder } from '../baseline.js'
 import { formatNumber, table } from '../report.js'
 import { CURRENT_BUILD } from './build.js'
@@ -19,9 +18,8 @@ const ratioOf = ({ current, earlier }) => rowsOf(current) / rowsOf(earlier)
 function countRows(folder, store, tasks) {
   return withServers([store], async ([server]) => {
     if (server === undefined) throw new Error(`the server of the store "${store}" is not installed`)
-    const node = store === 'sqlite' ? NODE_WITH_SQLITE : process.execPath
     const args = [MEMBER, JSON.stringify({ ...server, folder, tasks })]
-    return JSON.parse((await promisify(execFile)(node, args)).stdout)
+    return JSON.parse((await promisify(execFile)(process.execPath, args)).stdout)
   })
 }
 

@@ -17,7 +17,7 @@ class Fleet {
     this.#database = await server.createDatabase()
     const seeds = []
     for (let index = 0; index < MEMBERS; index++) {
-      this.members.push(new AppProcess(build, process.execPath, undefined, MEMBER))
+      this.members.push(new AppProcess(build, undefined, MEMBER))
     }
     // The job queues create their schemas when they start, so they start one at a time.
     for (const [index, member] of this.members.entries()) {

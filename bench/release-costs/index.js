@@ -32,7 +32,7 @@ class Subject {
   #database
 
   constructor(build) {
-    this.#process = new AppProcess(build, process.execPath, undefined, MEMBER, FLAGS)
+    this.#process = new AppProcess(build, undefined, MEMBER, FLAGS)
   }
 
   async start({ warmUp, ...service }, server) {

@@ -27,7 +27,6 @@ class Fleet {
     const record = ([event]) => this.events[event.kind].push(event)
     const worker = new AppProcess(
       this.#options.build ?? CURRENT_BUILD,
-      process.execPath,
       record,
       WORKER,
       this.#options.flags,

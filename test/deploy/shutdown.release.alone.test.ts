@@ -9,7 +9,6 @@ import { newKey } from '../../lib/index.js'
 import { compileService } from './platforms/new-service.js'
 import { project } from '../package/consumers/project.js'
 import { freePort } from '../support/free-port.js'
-import { NEWEST_NODE } from '../support/runtimes.js'
 import { until } from '../support/until.js'
 
 // Stops each kind of printed server under keep-alive clients. The file runs alone, because the clients
@@ -41,7 +40,7 @@ async function visit(port: number, user: number, agent: Agent): Promise<number |
 }
 
 /** Starts two processes, and returns the first. */
-async function start(t: Test, node: string, name: string) {
+async function start(t: Test, name: string) {
   const files = { 'package.json': '{"type":"module"}' }
   const cwd = project(t, { ...files, 'cluster.key': newKey() })
   compileService(cwd)
@@ -49,7 +48,7 @@ async function start(t: Test, node: string, name: string) {
   const SEEDS = `local:shutdown-${ports[0]}`
   const [child] = ports.map(String).map((PORT) => {
     const env = { PORT, SEEDS, TMPDIR: cwd }
-    const one = spawn(node, PROGRAMS[name](PORT, SEEDS), { cwd, env, stdio: 'ignore' })
+    const one = spawn(process.execPath, PROGRAMS[name](PORT, SEEDS), { cwd, env, stdio: 'ignore' })
     t.teardown(() => one.kill('SIGKILL'))
     return one
   })
@@ -59,32 +58,23 @@ async function start(t: Test, node: string, name: string) {
 }
 
 t.jobs = 3
-for (const [version, node] of Object.entries({
-  this: process.execPath,
-  'the newest': NEWEST_NODE,
-})) {
-  for (const name of Object.keys(PROGRAMS)) {
-    t.test(
-      `${name} finishes its requests and exits on ${version} Node.js`,
-      { skip: !node },
-      async (t) => {
-        const { child, port } = await start(t, node, name)
-        const counts = Array(16).fill(0)
-        const clients = counts.map(async (_, user) => {
-          const agent = new Agent({ keepAlive: true, maxSockets: 1 })
-          for (; ; counts[user]++) {
-            const outcome = await visit(port, user, agent)
-            if (outcome !== 200) return outcome
-          }
-        })
-        await until(() => counts.every((count) => count > 5))
-        // An idle connection must not prevent the exit.
-        await visit(port, 0, new Agent({ keepAlive: true }))
-        const exited = once(child, 'exit')
-        child.kill('SIGTERM')
-        t.same(await Promise.all(clients), Array(16).fill('ECONNREFUSED'))
-        t.same(await exited, [0, null])
-      },
-    )
-  }
+for (const name of Object.keys(PROGRAMS)) {
+  t.test(`${name} finishes its requests and exits`, async (t) => {
+    const { child, port } = await start(t, name)
+    const counts = Array(16).fill(0)
+    const clients = counts.map(async (_, user) => {
+      const agent = new Agent({ keepAlive: true, maxSockets: 1 })
+      for (; ; counts[user]++) {
+        const outcome = await visit(port, user, agent)
+        if (outcome !== 200) return outcome
+      }
+    })
+    await until(() => counts.every((count) => count > 5))
+    // An idle connection must not prevent the exit.
+    await visit(port, 0, new Agent({ keepAlive: true }))
+    const exited = once(child, 'exit')
+    child.kill('SIGTERM')
+    t.same(await Promise.all(clients), Array(16).fill('ECONNREFUSED'))
+    t.same(await exited, [0, null])
+  })
 }

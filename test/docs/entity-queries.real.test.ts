@@ -9,7 +9,6 @@ import { postgresStore } from '../../lib/adapters/postgres/index.js'
 import { Entity, entities } from '../../lib/entities/index.js'
 import { noPostgres, startPostgres } from '../support/postgres.js'
 import { cluster } from '../support/real-cluster.js'
-import { NODE_WITH_SQLITE, noSqlite } from '../support/runtimes.js'
 import { until } from '../support/until.js'
 import { PAGE, checkView, sqlWith } from './entity-queries.js'
 import { SavedPage } from './saved-page.js'
@@ -60,10 +59,10 @@ t.test('the SQL works in clients that treat a question mark as a parameter', asy
   t.notMatch(blocks.join(), '?')
 })
 
-t.test('the view of SQLite shows every stored value', { skip: noSqlite }, async (t) => {
+t.test('the view of SQLite shows every stored value', async (t) => {
   const program = ['test/docs/entity-queries-sqlite.js', join(t.testdir(), 'data.db')]
   const args = ['--no-warnings', '--import=./test/typescript.mjs', ...program]
-  t.same(JSON.parse((await promisify(execFile)(NODE_WITH_SQLITE!, args)).stdout), [])
+  t.same(JSON.parse((await promisify(execFile)(process.execPath, args)).stdout), [])
 })
 
 t.test('the view of PostgreSQL shows every stored value', { skip: noPostgres }, async (t) => {

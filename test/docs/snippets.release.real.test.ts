@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { symlinkSync } from 'node:fs'
 import { createServer } from 'node:http'
-import { dirname, join } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import t, { type Test } from 'tap'
 import { newKey } from '../../lib/index.js'
@@ -12,7 +12,6 @@ import { BLOCKS, type Block } from './blocks.js'
 import { freePort } from '../support/free-port.js'
 import { noPostgres, startPostgres } from '../support/postgres.js'
 import { noRedis, startRedis } from '../support/redis.js'
-import { BETTER_SQLITE, NODE_WITH_SQLITE, noSqlite } from '../support/runtimes.js'
 
 // Runs the documentation's code blocks that need real sockets, each in its own process and with its
 // own servers.
@@ -31,9 +30,9 @@ const blocks = BLOCKS.filter(({ where, notRun }) => {
 async function run(
   t: Test,
   file: string,
-  { env = {}, flags = [], node = process.execPath }: Started = {},
+  { env = {}, flags = [] }: Started = {},
 ): Promise<readonly [code: number, printed: string]> {
-  const child = spawn(node, [...flags, file], {
+  const child = spawn(process.execPath, [...flags, file], {
     cwd: dirname(file),
     env: { ...process.env, ...env },
   })
@@ -49,7 +48,6 @@ async function run(
 interface Started {
   readonly env?: NodeJS.ProcessEnv
   readonly flags?: readonly string[]
-  readonly node?: string | undefined
 }
 
 const folder = (t: Test, { code }: Block, after = ''): string => {
@@ -62,7 +60,6 @@ const USES_POSTGRES = /from '(?:pg|postgres)'|sqlGuard/
 /** Returns the reason for skipping a block whose database is not installed. */
 function missingDatabaseOf({ code }: Block): string | undefined {
   if (USES_POSTGRES.test(code)) return noPostgres
-  if (code.includes('gyre/sqlite')) return noSqlite
   return code.includes('redis') ? noRedis : undefined
 }
 
@@ -102,9 +99,11 @@ for (const block of blocks.filter(({ needsSockets }) => needsSockets)) {
     const reader = pathToFileURL('test/docs/reader.js').href
     const env = { GYRE_KEY: newKey(), ...database, ...(listens && { SERVICE_PORT: port }) }
     if (code.includes('better-sqlite3'))
-      symlinkSync(BETTER_SQLITE!, join(dirname(file), 'node_modules/better-sqlite3'))
-    const node = code.includes('gyre/sqlite') ? NODE_WITH_SQLITE : undefined
-    const [exit, printed] = await run(t, file, { env, node, flags: [`--import=${reader}`] })
+      symlinkSync(
+        resolve('node_modules/better-sqlite3'),
+        join(dirname(file), 'node_modules/better-sqlite3'),
+      )
+    const [exit, printed] = await run(t, file, { env, flags: [`--import=${reader}`] })
     t.equal(exit, 0, printed)
   })
 }

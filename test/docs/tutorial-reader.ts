@@ -48,15 +48,13 @@ interface Member {
 class TutorialReader {
   private readonly members = new Map<string, Member>()
   private readonly t: Test
-  private readonly node: string
   /** The gossip address of the first member. */
   private readonly endpoint: Endpoint
   private readonly cwd: string
 
-  constructor(test: Test, node: string, endpoint: string) {
+  constructor(test: Test, endpoint: string) {
     this.endpoint = endpoint as Endpoint
     this.t = test
-    this.node = node
     this.cwd = project(test, { 'package.json': '{}' })
   }
 
@@ -115,7 +113,7 @@ class TutorialReader {
   }
 
   private start(args: readonly string[]): Member {
-    const child = spawn(this.node, args, { cwd: this.cwd, detached: true })
+    const child = spawn(process.execPath, args, { cwd: this.cwd, detached: true })
     const closed = once(child, 'close')
     const member: Member = {
       output: '',
@@ -139,7 +137,7 @@ class TutorialReader {
   }
 
   private async run(args: readonly string[]): Promise<string> {
-    return (await run(this.node, args, { cwd: this.cwd })).stdout
+    return (await run(process.execPath, args, { cwd: this.cwd })).stdout
   }
 
   private async post(url: string, expected: string): Promise<void> {
@@ -166,17 +164,12 @@ class TutorialReader {
 
 interface Tutorial {
   readonly page: string
-  /** The path of the Node.js binary that runs the commands. */
-  readonly node: string
   /** Replaces the URL of the database in the commands. */
   readonly store?: string
 }
 
 /** Follows every instruction of a tutorial on free ports, and checks the documented output. */
-export async function followTutorial(
-  t: Test,
-  { page, node, store = 'memory' }: Tutorial,
-): Promise<void> {
+export async function followTutorial(t: Test, { page, store = 'memory' }: Tutorial): Promise<void> {
   const bases: Record<string, number> = {}
   for (const first of [7, 8, 9]) bases[first] = await basePort()
   const tutorial = readFileSync(page, 'utf8')
@@ -185,6 +178,6 @@ export async function followTutorial(
   const steps = [...tutorial.matchAll(INSTRUCTION)].map(({ groups }) => groups!)
   const edits = steps.filter(({ edit }) => edit !== undefined)
   t.equal(edits.length, tutorial.match(/^```js$/gm)?.length, 'every code block is used')
-  const reader = new TutorialReader(t, node, `127.0.0.1:${bases[7] + 1}`)
+  const reader = new TutorialReader(t, `127.0.0.1:${bases[7] + 1}`)
   for (const step of steps) await reader.follow(step)
 }

@@ -2,7 +2,6 @@ import { pathToFileURL } from 'node:url'
 import t from 'tap'
 import { noPostgres } from '../support/postgres.js'
 import { noRedis } from '../support/redis.js'
-import { noSqlite } from '../support/runtimes.js'
 import { NO_VIOLATIONS, runParts } from './process-trials.js'
 
 // Kills and restarts real processes that host entities. `npm run test:soak -- entity-kills` runs the
@@ -29,17 +28,13 @@ for (const [store, kills, skip] of [
   })
 }
 
-t.test(
-  'killing one or all of four processes on a SQLite file loses nothing',
-  { skip: noSqlite },
-  async (t) => {
-    const [code, results, log] = await runParts('parts=sqliteKills', 'kills=1')
-    t.equal(code, 0, log)
-    const { sqlite } = results.sqliteKills
-    t.has(sqlite, { members: 4, kills: 1, totalKills: 1, ...NO_VIOLATIONS })
-    t.ok(sqlite.calls > 200)
-  },
-)
+t.test('killing one or all of four processes on a SQLite file loses nothing', async (t) => {
+  const [code, results, log] = await runParts('parts=sqliteKills', 'kills=1')
+  t.equal(code, 0, log)
+  const { sqlite } = results.sqliteKills
+  t.has(sqlite, { members: 4, kills: 1, totalKills: 1, ...NO_VIOLATIONS })
+  t.ok(sqlite.calls > 200)
+})
 
 t.test('a store that loses data fails the same trial', async (t) => {
   const [code, results, log] = await runParts('parts=kills', 'stores=forgetful', 'kills=1')

@@ -2,7 +2,6 @@ import { join } from 'node:path'
 import t from 'tap'
 import { kill, record, startMeters } from '../entities/logs/meter-processes.js'
 import { numbers } from '../entities/logs/notebooks.js'
-import { noSqlite } from '../support/runtimes.js'
 import { built, nameOf, PREVIOUS_RELEASE } from './releases.js'
 
 const [OLD, NEW] = [built(PREVIOUS_RELEASE), process.cwd()]
@@ -13,7 +12,7 @@ const settingsOf = (folder: string, name: string) => {
 
 t.jobs = 2
 
-t.test(`an owner of ${release} refuses a call with an id`, { skip: noSqlite }, async (t) => {
+t.test(`an owner of ${release} refuses a call with an id`, async (t) => {
   // Unlike timeoutMs, this limit awaits the response to an attempt in flight, and so knows its effect.
   const settings = { ...settingsOf(t.testdir(), 'data.db'), maxWaitMs: 5_000 }
   const [old, next] = await startMeters(t, settings, [OLD, NEW])
@@ -28,7 +27,7 @@ t.test(`an owner of ${release} refuses a call with an id`, { skip: noSqlite }, a
   await kill(old, next)
 })
 
-t.test(`ids survive a rollback to ${release}, and its backups`, { skip: noSqlite }, async (t) => {
+t.test(`ids survive a rollback to ${release}, and its backups`, async (t) => {
   const folder = t.testdir()
   const [ofNew, ofOld] = [join(folder, 'new.jsonl'), join(folder, 'old.jsonl')]
   const start = async (build: string, name: string) =>

@@ -6,7 +6,6 @@ import { loadBuild } from '../../bench/entities/build.js'
 import { parseRecord } from '../../lib/entities/records/record-parser.js'
 import { noPostgres, startPostgres } from '../support/postgres.js'
 import { noRedis, startRedis } from '../support/redis.js'
-import { noSqlite } from '../support/runtimes.js'
 import { setClock } from './clock.js'
 import {
   contentsOf,
@@ -111,7 +110,7 @@ for (const commit of RELEASES_WITH_ENTITIES) {
 
   if (hasLogs(commit)) {
     const title = `entities in SQLite survive ${change}`
-    t.test(title, { skip: noSqlite }, async (t) => {
+    t.test(title, async (t) => {
       const folder = t.testdir()
       cpSync(join(fixturesOf(name), 'sqlite'), folder, { recursive: true })
       await t.resolves(

@@ -6,7 +6,6 @@ import { promisify } from 'node:util'
 // @ts-expect-error -- The benchmarks have no type declarations.
 import { loadBuild } from '../../bench/entities/build.js'
 import type { Entity } from '../../lib/entities/index.js'
-import { NODE_WITH_SQLITE } from '../support/runtimes.js'
 import { until } from '../support/until.js'
 import { DIARY_CONTENTS, fillDiaries, openDiaries, readDiaries } from './diaries.js'
 import { fillOrders, openOrders, ORDER_CONTENTS, readOrders } from './orders.js'
@@ -181,7 +180,7 @@ export async function runOnSqlite(
   file: string,
 ): Promise<void> {
   const program = ['--import=./test/typescript.mjs', 'test/released/sqlite.ts']
-  await promisify(execFile)(NODE_WITH_SQLITE!, [...program, role, commit, build, file])
+  await promisify(execFile)(process.execPath, [...program, role, commit, build, file])
 }
 
 const exportOf = (folder: string, type: string): string => join(folder, `${type}.jsonl`)

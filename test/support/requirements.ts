@@ -3,7 +3,6 @@ import { programNamed } from './programs.js'
 import { withoutNamespaces } from './namespace.js'
 import { noBouncer, noPostgres } from './postgres.js'
 import { noRedis } from './redis.js'
-import { noSqlite } from './runtimes.js'
 
 function withoutPrograms(...names: readonly string[]): string | undefined {
   try {
@@ -18,7 +17,6 @@ const REQUIREMENTS = {
   postgres: () => noPostgres,
   pgbouncer: () => noBouncer,
   redis: () => noRedis,
-  sqlite: () => noSqlite,
   namespaces: withoutNamespaces,
   compose: () => withoutPrograms('docker-compose'),
   kubernetes: () => withoutPrograms('etcd', 'kube-apiserver', 'kube-controller-manager'),

@@ -6,7 +6,6 @@ import t from 'tap'
 import { stopExample } from '../../support/example-process.js'
 import { noPostgres, startPostgres } from '../../support/postgres.js'
 import { noRedis, startRedis } from '../../support/redis.js'
-import { NODE_WITH_SQLITE } from '../../support/runtimes.js'
 import { until } from '../../support/until.js'
 
 async function serve(t, start, field) {
@@ -17,7 +16,7 @@ async function serve(t, start, field) {
 
 const STORES = {
   memory: { open: () => '' },
-  sqlite: { skip: !NODE_WITH_SQLITE && 'no node:sqlite', open: (_t, dir) => join(dir, 'data.db') },
+  sqlite: { open: (_t, dir) => join(dir, 'data.db') },
   postgres: { skip: noPostgres, open: (t) => serve(t, startPostgres, 'url') },
   redis: { skip: noRedis, open: (t) => serve(t, startRedis, 'path') },
 }
@@ -33,8 +32,9 @@ for (const [kind, { skip, open }] of Object.entries<any>(STORES)) {
     const start = async () => {
       const seed = [...members].at(-1)?.endpoint ?? ''
       const args = ['test/adapters/cron/member.js', ledger, seed, kind, address]
-      const node = kind === 'sqlite' ? NODE_WITH_SQLITE : process.execPath
-      const member: any = { child: spawn(node, args, { stdio: ['ignore', 'pipe', 'inherit'] }) }
+      const member: any = {
+        child: spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] }),
+      }
       members.add(member)
       member.endpoint = String(await once(member.child.stdout, 'data')).trim()
     }

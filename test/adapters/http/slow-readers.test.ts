@@ -2,8 +2,6 @@ import { once } from 'node:events'
 import t from 'tap'
 import { withService } from './tunnelled-service.js'
 
-// This test is quick so that it also runs on Node.js 20, whose streams show the growth.
-
 const MIB = 2 ** 20
 
 t.test('a slow reader of small chunks slows down the owner', (t) =>

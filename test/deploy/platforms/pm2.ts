@@ -3,7 +3,6 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import t from 'tap'
-import { NODE_WITH_SQLITE } from '../../support/runtimes.js'
 import { WorkerService } from './workers.js'
 
 // Runs the files of docs/operations/platforms/pm2.md under PM2: npm run test:soak pm2
@@ -12,13 +11,10 @@ execFileSync(process.execPath, ['build/install-dependencies.js', 'pm2'], { stdio
 const PM2 = resolve('extras/pm2/node_modules/pm2/bin/pm2')
 
 t.setTimeout(600_000)
-for (const [store, node] of [
-  ['memory', process.execPath],
-  ['sqlite', NODE_WITH_SQLITE],
-] as const) {
+for (const store of ['memory', 'sqlite'] as const) {
   t.test(
     `pm2 reload and pm2 scale lose no state and fail no request (${store})`,
-    { timeout: 600_000, skip: node === undefined },
+    { timeout: 600_000 },
     async (t) => {
       const service = new WorkerService()
       await service.install(store)
@@ -27,7 +23,8 @@ for (const [store, node] of [
       const offline = { PM2_DISABLE_VERSION_CHECK: '1', PM2_NO_INTERACTION: 'true' }
       writeFileSync(join(cwd, 'touch'), '1')
       const env = { PATH: process.env.PATH, PM2_HOME: cwd, TMPDIR: cwd, ...offline }
-      const pm2 = (...args: string[]) => promisify(execFile)(node!, [PM2, ...args], { cwd, env })
+      const pm2 = (...args: string[]) =>
+        promisify(execFile)(process.execPath, [PM2, ...args], { cwd, env })
       t.teardown(async () => {
         await service.stopClients()
         await pm2('kill')

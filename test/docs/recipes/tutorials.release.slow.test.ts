@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { isBuiltin } from 'node:module'
 import { join } from 'node:path'
 import t from 'tap'
 import { assertUnique, eventually, linesOf, NODES } from '../../sim/services/service-run.js'
@@ -164,10 +163,7 @@ sweepRecipe(
   IN_MEMORY,
 )
 sweepRecipe(t, 'no invoice repeats, and only the latest leader sends reminders', billing, seeds)
-// The soak runs on the newest Node.js, but the release check may run on one without SQLite.
-if (isBuiltin('node:sqlite')) {
-  sweepRecipe(t, 'the shop stores each item once in SQLite', onSqlite, seeds)
-}
+sweepRecipe(t, 'the shop stores each item once in SQLite', onSqlite, seeds)
 sweepRecipe(t, 'the shop stores each item once in PostgreSQL', onPostgres, seeds)
 sweepRecipe(
   t,

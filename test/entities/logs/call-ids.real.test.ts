@@ -4,7 +4,6 @@ import t from 'tap'
 import { withServers } from '../../../bench/entities/servers.js'
 import { noPostgres } from '../../support/postgres.js'
 import { noRedis } from '../../support/redis.js'
-import { noSqlite } from '../../support/runtimes.js'
 import { kill, record, startMeters } from './meter-processes.js'
 import { numbers } from './notebooks.js'
 
@@ -16,7 +15,7 @@ t.jobs = 4
 
 for (const [system, skip] of [
   ['memory', undefined],
-  ['sqlite', noSqlite],
+  ['sqlite', undefined],
   ['postgres', noPostgres],
   ['redis', noRedis],
 ] as const) {

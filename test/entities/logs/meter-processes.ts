@@ -2,7 +2,6 @@ import { fork } from 'node:child_process'
 import type { Test } from 'tap'
 import '../../support/children.js'
 import { MemberProcess } from '../../support/member-process.js'
-import { NODE_WITH_SQLITE } from '../../support/runtimes.js'
 import { until } from '../../support/until.js'
 import { numbers } from './notebooks.js'
 
@@ -22,8 +21,7 @@ export async function startMeters(
   for (const folder of folders) {
     const seeds = members.length > 0 ? [await members[0].run('endpoint')] : []
     const args = [folder, JSON.stringify({ ...settings, seeds })]
-    const execPath = settings.server.system === 'sqlite' ? NODE_WITH_SQLITE : undefined
-    const child = fork('test/entities/logs/meter-member.js', args, { execPath, execArgv: [] })
+    const child = fork('test/entities/logs/meter-member.js', args, { execArgv: [] })
     const member = new MemberProcess(`member ${members.length}`, child)
     t.teardown(() => kill(member))
     members.push(member)

@@ -7,14 +7,12 @@ import t from 'tap'
 import { postgresStore } from '../../../lib/adapters/postgres/index.js'
 import '../../support/children.js'
 import { noPostgres, startPostgres } from '../../support/postgres.js'
-import { NODE_WITH_SQLITE, noSqlite } from '../../support/runtimes.js'
 
-const run = (...args: string[]) =>
-  promisify(execFile)(NODE_WITH_SQLITE!, args, { timeout: 120_000 })
+const run = (...args: string[]) => promisify(execFile)(process.execPath, args, { timeout: 120_000 })
 
 t.test(
   'separate and cloned databases are refused, and shared ones are not',
-  { skip: noSqlite ?? noPostgres },
+  { skip: noPostgres },
   async (t) => {
     const servers = await Promise.all([startPostgres(), startPostgres()])
     t.teardown(() => Promise.all(servers.map((server) => server.stop())))

@@ -12,7 +12,7 @@ t.test('receive and tick do not allocate over a million calls', async (t) => {
   const printed = execFileSync(process.execPath, args, { encoding: 'utf8', env })
   const { receive, tick } = JSON.parse(printed) as { receive: number; tick: number }
   t.ok(receive < 1, `${receive} bytes per datagram`)
-  // One object per call would take at least 16 bytes. Node.js 24 allocates one closure's scope
+  // One object per call would take at least 16 bytes. Node.js allocates one closure's scope
   // per minute, which amounts to 1 byte per tick.
   t.ok(tick < 2, `${tick} bytes per tick, including the ping and the ack of its probe`)
 })

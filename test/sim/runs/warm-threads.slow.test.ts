@@ -170,9 +170,7 @@ t.test('shrinking keeps the timing and the failed assertion, so a repair passes'
   t.equal((await sim('replay', /replay (\S+)/.exec(text)[1])).verdict, 'pass')
 })
 
-// From Node.js 22, importing node:http installs the pool of Node.js, which undici then uses in every run.
-const skip = !process.version.startsWith('v20.')
-t.test("undici's timeouts are virtual in a sweep, and fetch is unchanged", { skip }, async (t) => {
+t.test("undici's timeouts are virtual in a sweep, and fetch is unchanged", async (t) => {
   const server = createServer((_, response) => response.end()).listen(0, '127.0.0.1')
   t.teardown(() => server.close())
   await once(server, 'listening')
@@ -193,7 +191,7 @@ t.test("undici's timeouts are virtual in a sweep, and fetch is unchanged", { ski
 
 t.test(
   "the global pool has the methods that a program's own undici expects",
-  { skip },
+
   async (t) => {
     const copy = join(t.testdir(), 'undici')
     cpSync('node_modules/undici', copy, { recursive: true, dereference: true })

@@ -165,11 +165,6 @@ t.test('an HTTPS server has no certificate, and fetch waits five minutes for it'
 )
 
 t.test('the global WebSocket uses the simulated network once a server listens', async (t) => {
-  // Node.js 20 has no global WebSocket.
-  if (!('WebSocket' in globalThis)) {
-    globalThis.WebSocket = EventTarget
-    t.teardown(() => delete globalThis.WebSocket)
-  }
   const original = WebSocket
   await simulate({ nodes: 1 }, async () => {
     t.equal(WebSocket, original)

@@ -2,7 +2,6 @@ import { createServer } from 'node:http'
 import t from 'tap'
 import { simulate } from '../../../sim/simulate/simulate.js'
 
-// Only Node.js 20 emits the socket's error after an abort, and the slow tests run on a newer version.
 t.test('a fetch can be aborted after its whole response has arrived', async (t) => {
   await simulate({ nodes: 1, seed: 1 }, async (world) => {
     createServer((_, response) => response.writeHead(200).end('event')).listen(80, 'api.test')

@@ -10,7 +10,7 @@ import { until } from '../../../support/until.js'
 import { SHAPES, checkOutcomes } from './shapes.js'
 import { PEM, Trial } from './trial.js'
 
-// `gracefulStop` reads private fields, so the release check runs this file on each version of Node.js.
+// `gracefulStop` reads private fields of Node.js, so this file also detects a change of those fields.
 
 const HOST = '127.0.0.1'
 /** The deadline leaves room for a slow machine. */

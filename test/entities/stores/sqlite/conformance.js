@@ -1,27 +1,26 @@
 // Checks the built store with one driver, and prints the names of the checks that have passed. This
 // file is not a tap test, because it must also run on Bun.
 //
-//     node test/entities/stores/sqlite/conformance.js DRIVER FILE [FOLDER OF THE DRIVER]
+//     node test/entities/stores/sqlite/conformance.js DRIVER FILE
 import { deepStrictEqual, ok, rejects } from 'node:assert'
 import { statSync } from 'node:fs'
-import { createRequire } from 'node:module'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { entityStoreTests } from 'gyre/entities'
 import { sqliteStore } from 'gyre/sqlite'
 
-const [driver, file, folder] = process.argv.slice(2)
+const [driver, file] = process.argv.slice(2)
 
 /** Each driver is configured in the way that changes its results most. */
 const DRIVERS = {
   'node:sqlite': ({ DatabaseSync }) => {
     return new DatabaseSync(file, { readBigInts: true, returnArrays: true, timeout: 60_000 })
   },
-  'better-sqlite3': (Database) => {
+  'better-sqlite3': ({ default: Database }) => {
     return new Database(file, { timeout: 60_000 }).defaultSafeIntegers()
   },
   'bun:sqlite': ({ Database }) => new Database(file, { safeIntegers: true, strict: true }),
 }
-const module = folder === undefined ? await import(driver) : createRequire(import.meta.url)(folder)
+const module = await import(driver)
 const connect = () => DRIVERS[driver](module)
 const open = (type, database = connect()) => {
   return sqliteStore(database, { timeoutMs: 60_000 }).open({ type })

@@ -3,25 +3,25 @@ import { join } from 'node:path'
 import t from 'tap'
 import '../../../support/children.js'
 import { isSoak } from '../../../support/soak.js'
-import { BETTER_SQLITE, BUN, NODE_WITH_SQLITE, noSqlite } from '../../../support/runtimes.js'
+import { BUN } from '../../../support/runtimes.js'
 import { TestDisk, withoutDisks } from '../../../support/test-disk.js'
 
 // Tests members whose disk is really full, or whose log another SQLite process deletes.
 
-type Driver = readonly [name: string, runtime: string | undefined, module?: string]
+type Driver = readonly [name: string, runtime: string | undefined]
 
 const PROGRAM = 'test/entities/stores/sqlite/counter-program.js'
 const DRIVERS: readonly Driver[] = [
-  ['node:sqlite', NODE_WITH_SQLITE],
-  ['better-sqlite3', NODE_WITH_SQLITE, BETTER_SQLITE],
+  ['node:sqlite', process.execPath],
+  ['better-sqlite3', process.execPath],
   ['bun:sqlite', BUN],
 ]
 const env = { ...process.env, NODE_OPTIONS: '' }
 const noDisks = withoutDisks()
 
 /** Resolves with the results of the steps, or with the error if the member has not reached its end. */
-function run([name, runtime, module]: Driver, folder: string, steps: string): Promise<string[]> {
-  const args = [PROGRAM, module ?? name, join(folder, 'data.db'), ...steps.split(' ')]
+function run([name, runtime]: Driver, folder: string, steps: string): Promise<string[]> {
+  const args = [PROGRAM, name, join(folder, 'data.db'), ...steps.split(' ')]
   return new Promise((resolve) => {
     execFile(runtime!, args, { env }, (error, stdout, stderr) => {
       resolve(
@@ -31,20 +31,16 @@ function run([name, runtime, module]: Driver, folder: string, steps: string): Pr
   })
 }
 
-t.test(
-  'no call is acknowledged after a backup has deleted the log',
-  { skip: noSqlite },
-  async (t) => {
-    const folder = t.testdir()
-    const results = await run(DRIVERS[0], folder, 'add readFiles backUp addOrFault')
-    t.match(results, [/^1$/, /data\.db-wal" was deleted/])
-    t.same(await run(DRIVERS[0], folder, 'read'), ['1'])
-  },
-)
+t.test('no call is acknowledged after a backup has deleted the log', async (t) => {
+  const folder = t.testdir()
+  const results = await run(DRIVERS[0], folder, 'add readFiles backUp addOrFault')
+  t.match(results, [/^1$/, /data\.db-wal" was deleted/])
+  t.same(await run(DRIVERS[0], folder, 'read'), ['1'])
+})
 
 for (const driver of isSoak ? DRIVERS : DRIVERS.slice(0, 1)) {
   const [name, runtime] = driver
-  const skip = noSqlite ?? (runtime === undefined ? 'needs Bun' : noDisks)
+  const skip = runtime === undefined ? 'needs Bun' : noDisks
 
   t.test(`a member starts on a full disk with ${name}`, { skip }, async (t) => {
     const disk = new TestDisk(t)

@@ -3,9 +3,7 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import t from 'tap'
-import { BETTER_SQLITE, BUN, NODE_WITH_SQLITE, noSqlite } from '../../../support/runtimes.js'
-
-// Node.js 20 has no `node:sqlite`, so the SQLite store is tested in child processes.
+import { BUN } from '../../../support/runtimes.js'
 
 const run = promisify(execFile)
 const FOLDER = 'test/entities/stores/sqlite'
@@ -13,27 +11,22 @@ const env = { ...process.env, NODE_OPTIONS: '' }
 
 t.jobs = 2
 
-for (const [driver, [runtime, ...folder]] of Object.entries({
-  'node:sqlite': [NODE_WITH_SQLITE],
-  'better-sqlite3': [NODE_WITH_SQLITE, BETTER_SQLITE],
-  'bun:sqlite': [BUN],
+for (const [driver, runtime] of Object.entries({
+  'node:sqlite': process.execPath,
+  'better-sqlite3': process.execPath,
+  'bun:sqlite': BUN,
 })) {
-  const skip = noSqlite ?? (runtime === undefined && 'needs Bun')
+  const skip = runtime === undefined && 'needs Bun'
   t.test(`it passes the conformance suite with ${driver}`, { skip }, async (t) => {
-    const args = [
-      `${FOLDER}/conformance.js`,
-      driver,
-      join(t.testdir(), 'data.db'),
-      ...(folder as string[]),
-    ]
+    const args = [`${FOLDER}/conformance.js`, driver, join(t.testdir(), 'data.db')]
     const { stdout } = await run(runtime!, args, { env })
     t.match(stdout, /exactly one of two members[^]*fails only its own commit\n$/)
   })
 }
 
-t.test('the store', { skip: noSqlite }, async (t) => {
+t.test('the store', async (t) => {
   const args = ['--no-warnings', '--import=./test/typescript.mjs', `${FOLDER}/store-tests.ts`]
-  await t.spawn(NODE_WITH_SQLITE!, args)
+  await t.spawn(process.execPath, args)
 })
 
 const COUNT_AND_STOP = `
@@ -55,11 +48,11 @@ if (stop === 'kill') process.kill(process.pid, 'SIGKILL')
 await cluster.leave()
 `
 
-t.test('one process continues after kill -9 and after a restart', { skip: noSqlite }, async (t) => {
+t.test('one process continues after kill -9 and after a restart', async (t) => {
   const folder = t.testdir()
   const flags = ['--no-warnings', '--input-type=module', '--eval', COUNT_AND_STOP]
   for (const [at, stop] of ['kill', 'leave', 'leave'].entries()) {
-    const result = await run(NODE_WITH_SQLITE!, [...flags, join(folder, 'data.db'), stop], {
+    const result = await run(process.execPath, [...flags, join(folder, 'data.db'), stop], {
       env,
     }).catch((error) => error)
     t.has(result, { stdout: `${at + 1}\n`, stderr: '' })
@@ -72,9 +65,8 @@ t.test('one process continues after kill -9 and after a restart', { skip: noSqli
 })
 
 t.test('without node:sqlite, the error says what to install', async (t) => {
-  const flags = NODE_WITH_SQLITE === process.execPath ? ['--no-experimental-sqlite'] : []
   const program = "require('gyre/sqlite').sqliteStore('unused.db')"
-  const args = [...flags, '--eval', program]
+  const args = ['--no-experimental-sqlite', '--eval', program]
   const { stderr } = await run(process.execPath, args, { env }).catch((error) => error)
   t.match(stderr, /lacks node:sqlite; install Node\.js 22\.13 .*"npm install better-sqlite3@12"/)
 })

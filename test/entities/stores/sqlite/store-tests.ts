@@ -16,7 +16,6 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import type { EntityRow, EntityStore, EntityTable } from '../../../../lib/entities/index.js'
 import { sqliteStore, type SqliteDatabase } from '../../../../lib/entities/stores/sqlite/index.js'
-import { BETTER_SQLITE } from '../../../support/runtimes.js'
 import { posix } from '../../../support/systems.js'
 import { checkKeyFilter } from '../key-filter.js'
 
@@ -121,7 +120,7 @@ t.test('a runtime without node:sqlite can use an open database', async (t) => {
     Object.assign(process, { getBuiltinModule: replacement })
     t.throws(() => sqliteStore('unused.db'), { code: 'BAD_OPTION', message: /better-sqlite3@12/ })
   }
-  const table = open(sqliteStore(new (require(BETTER_SQLITE!))(':memory:')))
+  const table = open(sqliteStore(new (require('better-sqlite3'))(':memory:')))
   t.ok(await table.commit('a', undefined, row()))
 })
 

@@ -1,4 +1,4 @@
-import { createRequire, isBuiltin } from 'node:module'
+import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import t from 'tap'
 import {
@@ -43,11 +43,8 @@ const level = (name) => `
 const PROGRAMS = {
   'classic-level': level('classic-level'),
   'classic-level 1': level('classic-level-1'),
-  // Neither driver works on Node.js 20.
-  ...(isBuiltin('node:sqlite') && {
-    'node:sqlite': sqlite(`require('node:sqlite').DatabaseSync`),
-    'better-sqlite3': sqlite(load('better-sqlite3-13')),
-  }),
+  'node:sqlite': sqlite(`require('node:sqlite').DatabaseSync`),
+  'better-sqlite3': sqlite(load('better-sqlite3')),
 }
 
 for (const [name, code] of Object.entries(PROGRAMS)) {

@@ -20,23 +20,7 @@ t.test('a program can call its stack formatter without call sites', async (t) =>
   t.same(await running(t, { 'main.cjs': `${FORMATTER} console.log(direct)` }), ['no call sites'])
 })
 
-/** Stands in for `util.getCallSites` on Node.js 20. */
-function getCallSites(count) {
-  const { prepareStackTrace } = Error
-  Error.prepareStackTrace = (_, sites) => sites
-  const { stack } = new Error('call sites')
-  Error.prepareStackTrace = prepareStackTrace
-  // The methods of the prototype ignore the names that the simulator adds.
-  const { getFileName } = Object.getPrototypeOf(stack[0])
-  const sites = stack.filter((site) => site.getLineNumber() !== null).slice(1, count + 1)
-  return sites.map((site) => ({ scriptName: getFileName.call(site) ?? '' }))
-}
-
 t.test('util.getCallSites names the file and the line of each caller', async (t) => {
-  if (util.getCallSites === undefined) {
-    util.getCallSites = getCallSites
-    t.teardown(() => void delete util.getCallSites)
-  }
   const entry = entryOf(t, {
     'main.mjs': `import callers from './callers.cjs'
       for (const [first, second] of [2, undefined, { sourceMap: false }].map(callers)) {

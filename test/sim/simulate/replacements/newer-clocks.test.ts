@@ -3,34 +3,8 @@ import t from 'tap'
 import { simulate } from '../../../../sim/simulate/simulate.js'
 import { running } from '../../exec/programs.js'
 
-// Before Node.js 26, these tests use stand-ins whose clock is stuck in 1970.
-
-function provide(t, of, key, standIn) {
-  if (key in of) return
-  of[key] = standIn
-  t.teardown(() => void delete of[key])
-}
-
-function instantAt(epochMilliseconds) {
-  function toZonedDateTimeISO(zone) {
-    const text = new Date(epochMilliseconds + 3_600_000 * parseInt(zone)).toISOString()
-    return {
-      epochMilliseconds,
-      toPlainDate: () => text.slice(0, 10),
-      toPlainTime: () => text.slice(11),
-      toPlainDateTime: () => text,
-    }
-  }
-  return { epochMilliseconds, toZonedDateTimeISO }
-}
-
 t.test('every function of Temporal.Now follows the wall clock of its node', async (t) => {
   const names = ['instant', 'zonedDateTimeISO', 'plainDateISO', 'plainTimeISO', 'plainDateTimeISO']
-  const stuck = Object.fromEntries(names.map((name) => [name, () => instantAt(0)]))
-  provide(t, globalThis, 'Temporal', {
-    Now: { ...stuck, timeZoneId: () => '+00:00' },
-    Instant: { fromEpochMilliseconds: instantAt },
-  })
   const { Now } = globalThis.Temporal
   const { instant } = Now
   t.same(Object.getOwnPropertyNames(Now).toSorted(), [...names, 'timeZoneId'].toSorted())
@@ -50,7 +24,6 @@ t.test('every function of Temporal.Now follows the wall clock of its node', asyn
 })
 
 t.test('randomUUIDv7 contains the virtual time, and depends only on the seed', async (t) => {
-  provide(t, crypto, 'randomUUIDv7', () => '00000000-0000-7000-8000-000000000000')
   const idsOf = (seed) =>
     simulate({ nodes: 1, seed }, async (world) => {
       await world.sleep(1_234)

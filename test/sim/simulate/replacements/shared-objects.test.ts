@@ -34,12 +34,7 @@ t.test('a stub or a polyfill that the test installs outlives the simulation', as
   const { lookup } = dns
   t.teardown(() => Object.assign(dns, { lookup }))
   const original = Object.getOwnPropertyDescriptor(globalThis, 'WebSocket')
-  t.teardown(() => {
-    if (original === undefined) delete globalThis.WebSocket
-    else Object.defineProperty(globalThis, 'WebSocket', original)
-  })
-  // Node.js 20 has no global WebSocket.
-  globalThis.WebSocket ??= EventTarget
+  t.teardown(() => Object.defineProperty(globalThis, 'WebSocket', original))
   const stub = () => {}
   await simulate({ nodes: 1 }, async () => {
     dns.lookup = globalThis.WebSocket = stub

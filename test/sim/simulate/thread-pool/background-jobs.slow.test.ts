@@ -171,7 +171,7 @@ function provideAddon(t) {
   const value = (type, ms, callback?) =>
     new Promise((resolve) => {
       const job = Reflect.construct(AsyncResource, [type], Object)
-      // Newer versions of Node.js call an addon's callback without the async context.
+      // Node.js calls an addon's callback without the async context.
       for (const key of Object.getOwnPropertySymbols(job)) {
         if (key.description === 'kResourceStore') delete job[key]
         // Unlike native code, `runInAsyncScope` sets the frame after the hooks have run.
