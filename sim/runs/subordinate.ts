@@ -2,8 +2,8 @@ import { fork } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { Worker, isMainThread, parentPort } from 'node:worker_threads'
 
-// The simulator runs work in a thread if it can. Some module loaders, such as tsx on Node.js 20, serve
-// only the main thread of a process, so a simulation that a thread cannot load runs in a process.
+// The simulator runs work in a thread if it can. Some module loaders serve only the main thread of a
+// process, so a simulation that a thread cannot load runs in a process.
 
 /** A thread or a child process that runs a module of the simulator. */
 export interface Subordinate {

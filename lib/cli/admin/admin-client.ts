@@ -211,13 +211,8 @@ export class AdminClient {
   }
 
   private async request(path: string, init: RequestInit): Promise<ParsedResponse> {
-    // On Node.js 20, `fetch` can stay pending if the server closes the connection immediately. The
-    // signal's timer does not keep the process alive, so the command would exit silently with 0.
-    const keepAlive = setInterval(() => {}, this.timeoutMs)
     const signal = AbortSignal.timeout(this.timeoutMs)
-    const answer = await this.fetch(path, { ...init, signal }).finally(() =>
-      clearInterval(keepAlive),
-    )
+    const answer = await this.fetch(path, { ...init, signal })
     const isData = hasJson(answer)
     const text = await this.readBody(answer)
     return { isData, answer: isData ? JSON.parse(text) : text.trimEnd() }
@@ -234,7 +229,6 @@ export class AdminClient {
   private async fetch(path: string, init: RequestInit): Promise<Response> {
     const headers = { ...this.headers, ...(init.headers as Record<string, string>) }
     // Never follow a redirect, because it could send the token or state values to another host.
-    // With `redirect: 'error'`, Node.js 20 ignores the signal after the next garbage collection.
     const asked = fetch(new URL(path, this.url), { ...init, headers, redirect: 'manual' })
     const { locate } = this
     this.locate = undefined

@@ -53,7 +53,7 @@ class VirtualTimer {
     this.delayMs = delayMs
     // As in Node.js, the callback runs in the async context in which the timer was set. This
     // preserves the user's `AsyncLocalStorage` values and the simulated process.
-    // `AsyncResource.bind` has the same effect, but is much slower on Node.js 20.
+    // `AsyncResource.bind` has the same effect, but is much slower.
     const scope = new AsyncResource('gyre')
     const run = guarded(() => call(this))
     this.call = () => scope.runInAsyncScope(run)

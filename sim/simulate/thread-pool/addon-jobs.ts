@@ -33,7 +33,7 @@ export class AddonJobs {
   private readonly hook = createHook({
     before: (id) => {
       const job = this.running.get(id)
-      // Newer versions of Node.js call an addon's callback without the async context.
+      // Node.js calls an addon's callback without the async context.
       if (job !== undefined) enterContext(job.context)
       this.finish(id)
     },

@@ -13,7 +13,7 @@ export function simulateCryptoJob(job: Native, jobs: ProcessJobs): boolean {
   if (typeof run !== 'function') return false
   job.run = (...args) => {
     const result = run.apply(job, args)
-    // In newer versions of Node.js, a job of Web Crypto returns a promise.
+    // A job of Web Crypto returns a promise.
     if (typeof result?.then === 'function') {
       result.catch(() => {})
       return new Promise((resolve, reject) => jobs.adopt({ start: () => result }, resolve, reject))
