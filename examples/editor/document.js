@@ -8,6 +8,14 @@ import { applyUpdate, encodeStateAsUpdate } from 'yjs'
 const MAX_BUFFERED_BYTES = 8 << 20
 const RETRY_MS = 500
 
+/** Connects a WebSocket to Hocuspocus, which expects a fetch `Request` and adds no listeners itself. */
+export function serveSocket(hocuspocus, client, { url, headers }, context) {
+  const request = new Request(`http://localhost${url}`, { headers })
+  const connection = hocuspocus.handleConnection(client, request, context)
+  client.on('message', (data) => connection.handleMessage(data))
+  client.on('close', (code, reason) => connection.handleClose({ code, reason: String(reason) }))
+}
+
 export async function openDocument(store, context) {
   const name = context.key
   const file = await store.open(name)
@@ -40,7 +48,7 @@ export async function openDocument(store, context) {
   // This connection keeps the document in memory. Disconnecting it saves and unloads the document.
   const keeper = await hocuspocus.openDirectConnection(name)
   return {
-    connect: (client, request) => hocuspocus.handleConnection(client, request),
+    connect: (client, request) => serveSocket(hocuspocus, client, request),
     close: () => keeper.disconnect(),
   }
 }

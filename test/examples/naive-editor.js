@@ -4,6 +4,7 @@ import { Hocuspocus } from '@hocuspocus/server'
 import { gracefulStop, httpOnRing, pathPart } from 'gyre/http'
 import { WebSocketServer } from 'ws'
 import { applyUpdate, encodeStateAsUpdate } from 'yjs'
+import { serveSocket } from '../../examples/editor/document.js'
 import { fileStore } from '../../examples/editor/store.js'
 import { announceReady, join, listen, readOptions } from '../../examples/member.js'
 
@@ -20,8 +21,8 @@ const hocuspocus = new Hocuspocus({
     files.set(document, await store.open(document.name))
     for (const update of files.get(document).updates) applyUpdate(document, update)
   },
-  onStoreDocument: ({ document, context }) =>
-    files.get(document).save(encodeStateAsUpdate(document), context.token),
+  onStoreDocument: ({ document, lastContext }) =>
+    files.get(document).save(encodeStateAsUpdate(document), lastContext.token),
   afterUnloadDocument: async ({ documentName }) => log('idle', documentName),
 })
 const sockets = new WebSocketServer({ noServer: true })
@@ -30,7 +31,7 @@ const listener = httpOnRing(cluster.ring('documents', { slots: 256 }), {
   upgrade(request, socket, head, { token }) {
     sockets.handleUpgrade(request, socket, head, (client) => {
       client.on('error', () => {})
-      hocuspocus.handleConnection(client, request, { token })
+      serveSocket(hocuspocus, client, request, { token })
     })
   },
 })

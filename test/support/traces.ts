@@ -5,7 +5,7 @@ import {
   W3CBaggagePropagator,
   W3CTraceContextPropagator,
 } from '@opentelemetry/core'
-import { BasicTracerProvider } from '@opentelemetry/sdk-trace-base'
+import { TracerProvider } from '@opentelemetry/sdk-trace'
 
 /** Registers the SDK's tracing with its defaults until `t` ends. Returns the list of finished spans. */
 export function startTracing(t) {
@@ -19,7 +19,7 @@ export function startTracing(t) {
   const propagators = [new W3CTraceContextPropagator(), new W3CBaggagePropagator()]
   context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable())
   propagation.setGlobalPropagator(new CompositePropagator({ propagators }))
-  trace.setGlobalTracerProvider(new BasicTracerProvider({ spanProcessors: [processor] }))
+  trace.setGlobalTracerProvider(new TracerProvider({ spanProcessors: [processor] }))
 
   t.teardown(() => [context, propagation, trace].forEach((api) => api.disable()))
   return spans
