@@ -1,27 +1,35 @@
-import { readFileSync } from 'node:fs'
 import { planOf, readScenario, run, simulate } from 'gyre/sim'
 import t from 'tap'
 
-// Measures the table of the partition guide.
+// Measures what each ownership mode costs while one of three zones is cut off for 40 s.
 
 t.setTimeout(300_000)
-const guide = readFileSync('docs/guides/partitions.md', 'utf8')
-const [, yaml] = /```yaml\n([^]*?)```/.exec(guide)!
-const table = [...guide.matchAll(/\| (\d+) s +\| (\d+) s +\| (\d+) % +\|/g)]
+const yaml = `nodes: 9
+for: 60s
+ring: { slots: 64, mode: lease }
+timeline:
+  - { at: 15s, for: 40s, partition: [[0..5], [6..8]] }
+`
 const [REST, CUT] = [
   [0, 1, 2, 3, 4, 5],
   [6, 7, 8],
 ]
 const lease = (node) => ({ mode: 'lease', leases: node.store.leases })
+/**
+ * Each entry expects the seconds with two owners, the seconds without an owner that the connected
+ * zones reach, and the percentage of their requests that fail.
+ */
 const RINGS = [
-  ['mode: available', () => ({})],
-  ['minorityWait: 300s', () => ({ minorityWaitMs: 300_000 })],
+  ['mode: available', [38, 4, 0], () => ({})],
+  ['minorityWait: 300s', [38, 4, 0], () => ({ minorityWaitMs: 300_000 })],
   [
     'mode: majority, voters: [0, 3, 6]',
+    [0, 4, 0],
     () => ({ mode: 'majority', voters: ['node-0', 'node-3', 'node-6'] }),
   ],
-  ['mode: lease', lease],
-  ['mode: lease', lease, true],
+  // The cut zone keeps its slots for as long as it can renew their leases.
+  ['mode: lease', [0, 40, 30], lease],
+  ['mode: lease', [0, 4, 0], lease, true],
 ]
 
 function failedPercent(optionsOf, losesStore) {
@@ -43,9 +51,9 @@ function failedPercent(optionsOf, losesStore) {
   })
 }
 
-for (const [row, [ring, optionsOf, losesStore]] of RINGS.entries()) {
+for (const [ring, expected, optionsOf, losesStore] of RINGS) {
   t.test(
-    `the guide describes a zone cut with ${ring}${losesStore ? ' and no store' : ''}`,
+    `a zone cut with ${ring}${losesStore ? ' and no store' : ''} has the expected cost`,
     async (t) => {
       const store = losesStore ? '  - { at: 15s, for: 40s, store: 6..8 }' : ''
       const scenario = readScenario(yaml.replace('mode: lease', ring) + store, 'zones.yaml')
@@ -56,7 +64,7 @@ for (const [row, [ring, optionsOf, losesStore]] of RINGS.entries()) {
         await failedPercent(optionsOf, losesStore),
       ]
       for (const [column, value] of measured.entries()) {
-        const stated = Number(table[row][column + 1])
+        const stated = expected[column]
         t.ok(Math.abs(value - stated) <= Math.min(stated / 2, 3), `${value} is about ${stated}`)
       }
     },
