@@ -1,4 +1,4 @@
-// Measures what the encryption of forwarded requests costs, for the table in docs/guides/http.md. Run `npm run build` first.
+// Measures what the encryption of forwarded requests costs. Run `npm run build` first.
 // The modes run at the same time, so that they share the machine's noise.
 //
 //     node bench/http-encryption.js
