@@ -11,7 +11,7 @@ t.test('a strict program compiles with nodenext module resolution', async (t) =>
 
 t.test('a program runs after esbuild has bundled it into one file', async (t) => {
   const cwd = project(t, { 'package.json': '{"type":"module"}' })
-  // This is the banner that docs/installation.md recommends.
+  // Many projects add this banner, which must not conflict with the `require` that gyre defines.
   const banner =
     "--banner:js=import { createRequire as from } from 'node:module'; const require = from(import.meta.url);"
   const flags = ['--bundle', '--platform=node', '--format=esm', '--outfile=out.mjs', banner]

@@ -37,7 +37,7 @@ async function install(dir: string, names: string[]): Promise<[name: string, com
   })
 }
 
-/** Checks the behaviour that docs/installation.md describes for Bun and Deno. */
+/** Checks how Bun and Deno treat the stray errors of entities. */
 async function checkStrayErrors(t: Test, name: string, cwd: string, [program, ...flags]: string[]) {
   const outcomeOf = async (...args: string[]): Promise<string> => {
     const { code = 0, stdout } = await run(program, [...flags, 'stray.mjs', ...args], {

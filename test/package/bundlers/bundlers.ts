@@ -1,6 +1,6 @@
-// Describes how each tool builds the service that `gyre init` writes. The commands are the ones in
-// docs/installation.md. A build receives the project's folder, writes everything that is deployed
-// to `out/` in that folder, and resolves with the arguments that start the service there.
+// Describes how each tool builds the service that `gyre init` writes. A build receives the project's
+// folder, writes everything that is deployed to `out/` in that folder, and resolves with the
+// arguments that start the service there.
 import { execFile } from 'node:child_process'
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
