@@ -44,7 +44,8 @@ export interface RingListener {
  * accepting the request but before responding, an `idempotent` request is retried once. Any other
  * request fails with 502.
  *
- * Wrap the whole application, so that no other code reads the request first.
+ * Wrap the whole application, so that no other code reads the request first. A proxied request has
+ * about 200 more bytes of headers, so raise the server's `maxHeaderSize` if clients are near that limit.
  *
  * @example
  * const app = express()

@@ -51,6 +51,8 @@ const LOSS_DELAY = { range: [0, 86_400_000], whole: false } as const
 /**
  * Creates an adapter for one Socket.IO server. Events then reach the clients of every member that
  * uses the adapter. A client that may have missed an event is disconnected, and then reconnects.
+ * As with other adapters, a broadcast to a parent namespace covers only the child namespaces that
+ * exist on the emitting server.
  *
  * @example
  * io.adapter(createAdapter(cluster))

@@ -148,7 +148,9 @@ const NO_SERVICE = 'the SRV records do not list any available targets'
 const RESOLVER_OPTIONS = { timeout: 2_000, tries: 2 }
 
 /**
- * Creates a discovery source that looks up DNS SRV records (RFC 2782) on every `find`.
+ * Creates a discovery source that looks up DNS SRV records (RFC 2782) on every `find`. The resolver
+ * applies no search domains to `name`. Each record costs one more lookup, in the same queue as the
+ * application's lookups, so this source suits only a few dozen members.
  * @throws GyreError `BAD_ENDPOINT` if the domain name is invalid
  */
 export function srvSeeds(
