@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { createServer, request, type IncomingMessage } from 'node:http'
-import { connect, type AddressInfo, type Socket } from 'node:net'
+import { connect, type AddressInfo } from 'node:net'
 import { Duplex } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
@@ -11,8 +11,8 @@ import { raw } from '../../support/raw.js'
 import { until } from '../../support/until.js'
 import { pathOf, webNodes } from '../../support/web-nodes.js'
 
-// Tests what happens when a client or an owner disconnects, offers an upgrade or rejects a request
-// at an unexpected moment.
+// Tests what happens when a client or an owner disconnects or rejects a request at an
+// unexpected moment.
 
 t.test('pipelined requests are cancelled when their connection closes', async (t) => {
   const began: string[] = []
@@ -52,21 +52,6 @@ t.test("the client's IP address can be used as the routing key", async (t) => {
     const said = await Promise.all(all.map(({ port }) => ask(port, address)))
     t.same(said, [owner, owner, owner])
   }
-})
-
-t.test('repeated h2c upgrade offers do not leak listeners on the connection', async (t) => {
-  const all = await webNodes(t, 1, () => (_asked, response) => void response.end())
-  const sockets: Socket[] = []
-  all[0].server.on('connection', (socket) => sockets.push(socket))
-  const client = connect(all[0].port, '127.0.0.1')
-  const listeners: number[] = []
-  for (let i = 0; i < 5; i++) {
-    client.write('GET / HTTP/1.1\r\nhost: x\r\nconnection: upgrade\r\nupgrade: h2c\r\n\r\n')
-    await once(client, 'data')
-    listeners.push(sockets[0].listenerCount('error'))
-  }
-  client.destroy()
-  t.equal(listeners[4], listeners[1])
 })
 
 t.test(

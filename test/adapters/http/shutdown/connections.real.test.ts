@@ -1,9 +1,9 @@
 import { once } from 'node:events'
-import { Agent, createServer, get } from 'node:http'
+import { createServer, get } from 'node:http'
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import t from 'tap'
-import { gracefulStop, httpOnRing } from '../../../../lib/adapters/http/index.js'
+import { gracefulStop } from '../../../../lib/adapters/http/index.js'
 import { joinCluster } from '../../../../lib/index.js'
 
 const IDLE_MS = 200
@@ -29,19 +29,4 @@ t.test('a request that arrives while a handler blocks past idleMs gets a respons
   })
   get({ ...address, agent: false })
   t.match(await text(waiting), /^HTTP\/1.1 200/)
-})
-
-t.test('repeated offers of HTTP/2 add no listeners to a connection', async (t) => {
-  const { cluster, server, address } = await start(t)
-  const listener = httpOnRing(cluster.ring('a'), { keyOf: () => undefined }, (request, response) =>
-    response.end(String(request.socket.listenerCount('close'))),
-  )
-  server.on('request', listener).on('upgrade', listener.upgrade)
-  const agent = new Agent({ keepAlive: true, maxSockets: 1 })
-  const headers = { connection: 'upgrade', upgrade: 'h2c' }
-  async function countListeners() {
-    const [response] = await once(get({ ...address, agent, headers }), 'response')
-    return text(response)
-  }
-  t.equal(await countListeners(), await countListeners())
 })

@@ -1,0 +1,61 @@
+import { type IncomingMessage, type Server, ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
+
+// Some clients, such as Java's HttpClient and `curl --http2`, offer an upgrade to cleartext HTTP/2
+// with ordinary requests. gyre declines the offer, and the request is served with HTTP/1.1.
+
+interface UpgradingServer extends Server {
+  shouldUpgradeCallback: (request: IncomingMessage) => boolean
+}
+
+interface HttpSocket extends Socket {
+  readonly server: UpgradingServer
+  /** The response that is being written. */
+  readonly _httpMessage?: ServerResponse | null
+}
+
+const decliningServers = new WeakSet<Server>()
+
+export function offersHttp2({ headers }: IncomingMessage): boolean {
+  return headers.upgrade?.toLowerCase() === 'h2c'
+}
+
+/**
+ * Serves a request that its server has emitted as an upgrade, and calls `close` after the response.
+ * gyre first sees a user's server in such an event, so the server itself declines only later offers.
+ */
+export function declineOffer(request: IncomingMessage, close: () => void): void {
+  const connection = request.socket as HttpSocket
+  declineLaterOffers(connection.server)
+  // The server does not abort a request that it has handed over.
+  connection.once('close', () => request.complete || request.destroy())
+  const serveInTurn = (): void => {
+    const pipelined = connection._httpMessage
+    if (pipelined) pipelined.once('finish', serveInTurn)
+    else serve(request, connection, close)
+  }
+  serveInTurn()
+}
+
+function declineLaterOffers(server: UpgradingServer): void {
+  if (decliningServers.has(server)) return
+  decliningServers.add(server)
+  const { shouldUpgradeCallback } = server
+  server.shouldUpgradeCallback = (request) =>
+    !offersHttp2(request) && shouldUpgradeCallback.call(server, request)
+}
+
+/** The server parses no further request on this connection, so the response is the last. */
+function serve(request: IncomingMessage, connection: HttpSocket, close: () => void): void {
+  const { server } = connection
+  const response = new ServerResponse(request)
+  response.shouldKeepAlive = false
+  response.assignSocket(connection)
+  response.once('finish', close)
+  connection.setTimeout(server.timeout).on('drain', () => response.emit('drain'))
+  if (request.headers.expect?.toLowerCase() === '100-continue') {
+    if (server.emit('checkContinue', request, response)) return
+    response.writeContinue()
+  }
+  server.emit('request', request, response)
+}

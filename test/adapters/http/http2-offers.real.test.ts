@@ -1,0 +1,109 @@
+import { once } from 'node:events'
+import { Agent, request } from 'node:http'
+import { connect } from 'node:net'
+import { Readable } from 'node:stream'
+import { text } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
+import t from 'tap'
+import { raw } from '../../support/raw.js'
+import { until } from '../../support/until.js'
+import { pathOf, webNodes } from '../../support/web-nodes.js'
+
+// gyre serves a server's first offer of HTTP/2, and the server itself declines the later offers.
+
+const OFFER = { connection: 'Upgrade, HTTP2-Settings', upgrade: 'h2c', 'http2-settings': 'AAM' }
+const LARGE = 'x'.repeat(8_000_000)
+
+const echo = () => async (asked, response) => {
+  const body = await text(asked).catch(() => undefined)
+  if (body !== undefined) Readable.from([body, '.']).pipe(response)
+}
+
+const headOf = (path, protocol, ...headers) =>
+  [`POST ${path} HTTP/1.1`, 'host: a', 'connection: upgrade', `upgrade: ${protocol}`, ...headers]
+    .join('\r\n')
+    .concat('\r\n\r\n')
+
+/** For each way to send a body: the body, the headers, and the function that writes the body. */
+const BODIES = {
+  'no body': ['', {}, (sent) => sent.end()],
+  'a body that arrives with the headers': ['body', {}, (sent) => sent.end('body')],
+  'a body that arrives later': [
+    'body',
+    { 'content-length': 4 },
+    (sent) => sleep(50, sent.flushHeaders()).then(() => sent.end('body')),
+  ],
+  'a large chunked body': [LARGE, {}, (sent) => Readable.from([LARGE, '']).pipe(sent)],
+  'Expect: 100-continue': [
+    'body',
+    { expect: '100-continue' },
+    (sent) => sent.once('continue', () => sent.end('body')),
+  ],
+}
+
+for (const [name, [body, headers, write]] of Object.entries(BODIES)) {
+  t.test(`an offer with ${name} is served by the owner and via a relay`, async (t) => {
+    const all = await webNodes(t, 2, echo)
+    const path = pathOf(all[0].ring, 'm0')
+    for (const { port } of all) {
+      const agent = new Agent({ keepAlive: true, maxSockets: 1 })
+      t.teardown(() => agent.destroy())
+      const reused = []
+      for (let i = 0; i < 3; i++) {
+        const options = { host: '127.0.0.1', port, path, agent, method: 'POST' }
+        const sent = request({ ...options, headers: { ...OFFER, ...headers } })
+        write(sent)
+        const [response] = await once(sent, 'response')
+        t.ok((await text(response)) === `${body}.`, 'the handler has received the body')
+        reused.push(sent.reusedSocket)
+      }
+      t.same(reused, [false, false, true], 'only the first offer closes its connection')
+    }
+  })
+}
+
+t.test("a server's checkContinue listener can reject an offer's body", async (t) => {
+  const [{ server, port }] = await webNodes(t, 1, echo)
+  server.on('checkContinue', (_asked, response) => response.writeHead(413).end())
+  const head = headOf('/', 'h2c', 'content-length: 4', 'expect: 100-continue')
+  t.match(await raw(port, head), /^HTTP\/1.1 413/)
+})
+
+t.test('a pipelined offer is served after the request before it', async (t) => {
+  const [{ port }] = await webNodes(t, 1, echo)
+  const first = 'POST / HTTP/1.1\r\nhost: a\r\ncontent-length: 3\r\n\r\none'
+  t.match(await raw(port, `${first}${headOf('/', 'h2c', 'content-length: 3')}two`), /one[^]*two/)
+})
+
+t.test('a client that disconnects during its body aborts the request', async (t) => {
+  for (const disconnect of ['destroy', 'resetAndDestroy']) {
+    let outcome
+    const [{ port }] = await webNodes(t, 1, () => async (asked) => {
+      outcome = 'reading'
+      outcome = await text(asked).catch(() => 'aborted')
+    })
+    const client = connect(port, '127.0.0.1')
+    client.write(`${headOf('/', 'h2c', 'content-length: 4')}bo`)
+    await until(() => outcome === 'reading')
+    client[disconnect]()
+    await until(() => outcome !== 'reading')
+    t.equal(outcome, 'aborted')
+  }
+})
+
+t.test('a malformed body does not harm the next request', async (t) => {
+  const [{ port }] = await webNodes(t, 1, echo)
+  const client = connect(port, '127.0.0.1')
+  client.write(headOf('/', 'h2c', 'transfer-encoding: chunked'))
+  await sleep(50)
+  await once(client.end('not a chunk\r\n').resume(), 'close')
+  t.match(await raw(port, 'GET / HTTP/1.0\r\n\r\n'), /^HTTP\/1.1 200/)
+})
+
+t.test('another upgrade with an unfinished body reaches the upgrade handler', async (t) => {
+  const upgrade = (_asked, socket) =>
+    void socket.end('HTTP/1.1 403 Forbidden\r\ncontent-length: 0\r\n\r\n').resume()
+  const all = await webNodes(t, 2, echo, { upgrade })
+  const head = headOf(pathOf(all[0].ring, 'm0'), 'websocket', 'content-length: 4')
+  for (const { port } of all) t.match(await raw(port, head), /^HTTP\/1.1 403/)
+})
