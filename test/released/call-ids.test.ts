@@ -12,19 +12,19 @@ const settingsOf = (folder: string, name: string) => {
 
 t.jobs = 2
 
-t.test(`an owner of ${release} refuses a call with an id`, async (t) => {
-  // Unlike timeoutMs, this limit awaits the response to an attempt in flight, and so knows its effect.
-  const settings = { ...settingsOf(t.testdir(), 'data.db'), maxWaitMs: 5_000 }
-  const [old, next] = await startMeters(t, settings, [OLD, NEW])
-  let key = 0
-  while (!(await old.run('owns', `${key}`))) key++
-  const call = () => next.run('call', `${key}`, 'a', 'record')
-  await t.rejects(call(), { code: 'BUSY', message: /has not taken effect.*needs a newer gyre/ })
-  t.equal(await next.run('call', `${key}`, '', 'total'), 0)
-  const waiting = call()
-  await old.run('leave')
-  t.same([await waiting, await call()], [1, 1], 'the next owner runs the waiting call once')
-  await kill(old, next)
+t.test(`calls with an id run once between this build and ${release}`, async (t) => {
+  const members = await startMeters(t, settingsOf(t.testdir(), 'data.db'), [OLD, NEW])
+  for (const owner of members) {
+    let key = 0
+    while (!(await owner.run('owns', `${key}`))) key++
+    for (const [at, first] of members.entries()) {
+      const results = []
+      for (const caller of [first, ...members])
+        results.push(await caller.run('call', `${key}`, `id-${at}`, 'record'))
+      t.same(results, [at + 1, at + 1, at + 1])
+    }
+  }
+  await kill(...members)
 })
 
 t.test(`ids survive a rollback to ${release}, and its backups`, async (t) => {

@@ -36,11 +36,12 @@ t.test(`a member with host: false uses the hosts of ${nameOf(PREVIOUS_RELEASE)}`
   await until(() => type.ring.status.settled && type.ring.status.shares.length === 2)
   const file = join(t.testdir(), 'counters.jsonl')
   t.same(await gyre.exportEntities(cluster, 'counters', file), { exported: KEYS.length })
-  // The previous release would ignore the condition of a replacement.
-  await t.rejects(type.repair('k0', { action: 'replace', state: 5 }), {
-    code: 'NO_HANDLER',
-    message: /previous release/,
-  })
+  const { revision } = await type.inspect('k0')
+  await type.repair('k0', { action: 'replace', revision, state: 4 })
+  await t.rejects(
+    type.repair('k0', { action: 'replace', revision, state: 3 }),
+    /has changed since it was inspected/,
+  )
   await type.repair('k0', { action: 'replace', overwrite: true, state: 5 })
   t.match(await type.inspect('k0'), { state: 5 })
   await gyre.importEntities(cluster, file, { overwrite: true })

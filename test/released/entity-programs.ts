@@ -8,8 +8,17 @@ import { loadBuild } from '../../bench/entities/build.js'
 import type { Entity } from '../../lib/entities/index.js'
 import { until } from '../support/until.js'
 import { DIARY_CONTENTS, fillDiaries, openDiaries, readDiaries } from './diaries.js'
+import {
+  fillMeters,
+  fillSchedule,
+  isScheduleResumed,
+  METER_CONTENTS,
+  openMeters,
+  openSchedule,
+  readMeters,
+} from './meters.js'
 import { fillOrders, openOrders, ORDER_CONTENTS, readOrders } from './orders.js'
-import { hasLogs, hasRunners } from './releases.js'
+import { hasCallIds, hasLogs, hasRunners } from './releases.js'
 
 // Programs that use entities, and that run with any build. record.ts runs them with a release to
 // record its fixtures, and entities.test.ts runs them against those fixtures.
@@ -52,6 +61,10 @@ export interface Bank {
   readonly diaries: any
   /** Undefined if the release has no runners. */
   readonly orders: any
+  /** Undefined if the release has no call ids. */
+  readonly meters: any
+  /** The runs of the schedule. Undefined if the release has no schedules, or the entities come from an export. */
+  readonly dueTimes: number[] | undefined
 }
 
 /**
@@ -66,7 +79,7 @@ export async function withBank<T>(
   role: 'writer' | 'reader',
   use: (bank: Bank) => Promise<T>,
 ): Promise<T> {
-  const gyre = await loadBuild(folder)
+  const gyre = { ...(await loadBuild(folder)), ...(await loadBuild(folder, ['./cron'])) }
   const mayFinish = role === 'reader' ? undefined : new Promise(() => {})
 
   class Account extends (gyre.Entity as typeof Entity) {
@@ -114,15 +127,19 @@ export async function withBank<T>(
   const tallies = gyre.entities(cluster, 'tallies', Tally, { store, codec })
   const diaries = hasLogs(commit) ? openDiaries(gyre, cluster, store, mayFinish) : undefined
   const orders = hasRunners(commit) ? openOrders(gyre, cluster, store, mayFinish) : undefined
+  const meters = hasCallIds(commit) ? openMeters(gyre, cluster, store) : undefined
+  const hasSchedule = hasCallIds(commit) && createStore !== inMemory
+  const dueTimes = hasSchedule ? openSchedule(gyre, cluster, store, mayFinish) : undefined
   try {
-    return await use({ gyre, cluster, accounts, tallies, diaries, orders })
+    return await use({ gyre, cluster, accounts, tallies, diaries, orders, meters, dueTimes })
   } finally {
     await cluster.close()
   }
 }
 
 /** Creates records with every optional member of the format. */
-export async function fillBank({ accounts, tallies, diaries, orders }: Bank): Promise<void> {
+export async function fillBank(bank: Bank): Promise<void> {
+  const { accounts, tallies, diaries, orders, meters, dueTimes } = bank
   for (const [at, key] of KEYS.entries()) await accounts.get(key).deposit(at + 1)
   await accounts.get('payer').deposit(50)
   await accounts.get('payer').pay('payee', 20)
@@ -133,6 +150,8 @@ export async function fillBank({ accounts, tallies, diaries, orders }: Bank): Pr
   await tallies.get('large').add(2n ** 70n)
   if (diaries !== undefined) await fillDiaries(diaries)
   if (orders !== undefined) await fillOrders(orders)
+  if (meters !== undefined) await fillMeters(meters)
+  if (dueTimes !== undefined) await fillSchedule(dueTimes, meters)
 }
 
 const BANK_CONTENTS = {
@@ -151,11 +170,14 @@ export function contentsOf(commit: string): object {
     ...BANK_CONTENTS,
     diaries: hasLogs(commit) ? DIARY_CONTENTS : undefined,
     orders: hasRunners(commit) ? ORDER_CONTENTS : undefined,
+    meters: hasCallIds(commit) ? METER_CONTENTS : undefined,
+    hasLostSchedule: false,
   }
 }
 
 /** Waits for the stored message and the overdue alarm, and then reads and changes the entities. */
-export async function readBank({ accounts, tallies, diaries, orders }: Bank): Promise<object> {
+export async function readBank(bank: Bank): Promise<object> {
+  const { accounts, tallies, diaries, orders, meters, dueTimes } = bank
   const read = (key: string): Promise<any> => accounts.get(key).read()
   // Nothing has called the payer yet, so only its stored wake time can deliver the message.
   await until(async () => (await read('payee')).balance > 0 && (await read('overdue')).balance > 0)
@@ -169,6 +191,8 @@ export async function readBank({ accounts, tallies, diaries, orders }: Bank): Pr
     large: await tallies.get('large').add(1n),
     diaries: diaries && (await readDiaries(diaries)),
     orders: orders && (await readOrders(orders)),
+    meters: meters && (await readMeters(meters)),
+    hasLostSchedule: dueTimes !== undefined && !(await isScheduleResumed(dueTimes, meters)),
   }
 }
 
@@ -186,7 +210,9 @@ export async function runOnSqlite(
 const exportOf = (folder: string, type: string): string => join(folder, `${type}.jsonl`)
 
 const typesOf = (bank: Bank): string[] => {
-  return (['accounts', 'tallies', 'diaries', 'orders'] as const).filter((type) => bank[type])
+  return (['accounts', 'tallies', 'diaries', 'orders', 'meters'] as const).filter(
+    (type) => bank[type],
+  )
 }
 
 export async function exportBank(bank: Bank, folder: string): Promise<void> {

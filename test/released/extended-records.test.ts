@@ -8,7 +8,7 @@ import { built, nameOf, PREVIOUS_RELEASE } from './releases.js'
 
 const release = nameOf(PREVIOUS_RELEASE)
 
-t.test(`${release} serves and rewrites the records that this build has extended`, async (t) => {
+t.test(`${release} serves and rewrites the records that have optional members`, async (t) => {
   const store = new SharedStore()
   const mailed: string[] = []
   let isDown = true
@@ -67,11 +67,12 @@ t.test(`${release} serves and rewrites the records that this build has extended`
   t.strictSame(await orders.get('written').add(), { count: 1 })
   await orders.repair('work', { action: 'resend', target: 'all' })
   await orders.tasks.retry()
+  await orders.repair('work', { action: 'retry' })
   await until(() => new Set(mailed).size === 3)
   await cluster.leave()
 
   ;({ orders } = await start(process.cwd()))
   t.strictSame(await orders.get('read').read(), { count: 0 })
   t.strictSame(await orders.get('work').read(), { count: 0, coupon: 'welcome' })
-  await t.rejects(orders.get('written').read(), /lacks the field "coupon"/, 'it does not guess')
+  t.strictSame(await orders.get('written').read(), { count: 1 })
 })

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 // @ts-expect-error -- The benchmarks have no type declarations.
 import { loadBuild } from '../../bench/entities/build.js'
@@ -6,7 +5,8 @@ import { until } from '../support/until.js'
 import { built, nameOf, PREVIOUS_RELEASE } from './releases.js'
 
 const [OLD, NEW] = [built(PREVIOUS_RELEASE), process.cwd()]
-const COPY_MS = 100
+/** No copy expires during the test. */
+const COPY_MS = 60_000
 
 t.test(`a cache that is shared with ${nameOf(PREVIOUS_RELEASE)} loses no deletion`, async (t) => {
   const [seeds, rings, caches] = [[], [], []]
@@ -27,9 +27,10 @@ t.test(`a cache that is shared with ${nameOf(PREVIOUS_RELEASE)} loses no deletio
     await readAll()
     version++
     await Promise.all(keys.map((key) => cache.delete(key)))
-    // The copies of the earlier release only expire, and its deletions return before they are complete.
-    await sleep(2 * COPY_MS)
-    await until(async () => (await readAll()).every((value) => value === version), 10_000)
-    t.pass(`deletion ${version} has reached every member`)
+    t.same(
+      new Set(await readAll()),
+      new Set([version]),
+      `deletion ${version} has reached every member`,
+    )
   }
 })

@@ -29,10 +29,7 @@ t.test('messages, broadcasts and shared state pass between the releases', async 
   const sizes = { old: [], new: [] }
   for (const one of [old, fresh])
     one.handle('news', ({ body }) => void sizes[one.id].push(body.length))
-  // The first message finds out that the receiver needs datagrams.
-  await fresh.send('old', 'news', Buffer.alloc(1))
-  await until(() => sizes.old.length === 1)
-  for (const size of [2, 5_000]) await fresh.send('old', 'news', Buffer.alloc(size))
+  for (const size of [1, 2, 5_000]) await fresh.send('old', 'news', Buffer.alloc(size))
   await old.send('new', 'news', Buffer.alloc(3))
   await Promise.all([old, fresh].map((one) => one.broadcast('news', Buffer.alloc(4))))
   await until(() => sizes.old.length === 5 && sizes.new.length === 3)

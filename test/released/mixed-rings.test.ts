@@ -4,7 +4,7 @@ import * as current from '../../lib/index.js'
 import { until } from '../support/until.js'
 import { PREVIOUS_RELEASE, built } from './releases.js'
 
-// Tests the rules of claims that the previous release lacks, in a ring that has members of both releases.
+// Tests the first claims of a ring that has members of both releases.
 
 const previous: typeof current = await import(
   pathToFileURL(`${built(PREVIOUS_RELEASE)}/dist/lib/index.js`).href

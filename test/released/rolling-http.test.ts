@@ -15,8 +15,8 @@ import { until } from '../support/until.js'
 import { echoRequest, echoSocket } from './echo.js'
 import { built, nameOf, PREVIOUS_RELEASE } from './releases.js'
 
-// Updates members with keys and rolls them back, while they forward requests and WebSockets. The previous
-// release forwards in plaintext, and each successor listens on the ports of its predecessor.
+// Updates members with keys and rolls them back, while they forward requests and WebSockets. Each successor
+// listens on the ports of its predecessor.
 
 interface Place {
   readonly id: string
@@ -56,21 +56,12 @@ async function post(url: string, bytes: number): Promise<string> {
   return text(response)
 }
 
-/**
- * A handoff closes a socket with 1012, after which the client reconnects, as the manual requires. A sidecar
- * of the previous release also interrupts a handshake that its service has not answered yet. Only that
- * release sends a 503 response without a length, so every 503 response of this release fails the test.
- */
-function chat(url: string, bytes: number, hasOldSidecar: boolean): Promise<string> {
+/** A handoff closes a socket with 1012, after which the client reconnects, as the manual requires. */
+function chat(url: string, bytes: number): Promise<string> {
   return new Promise((resolve, reject) => {
     const socket = new WebSocket(url).on('error', reject)
     const reconnect = (code: number): void =>
-      resolve(code === SERVICE_RESTART ? chat(url, bytes, hasOldSidecar) : `closed with ${code}`)
-    socket.on('unexpected-response', (sent, { statusCode, headers }) => {
-      const isInterrupted = hasOldSidecar && statusCode === 503 && !('content-length' in headers)
-      resolve(isInterrupted ? chat(url, bytes, hasOldSidecar) : `status ${statusCode}`)
-      sent.destroy()
-    })
+      resolve(code === SERVICE_RESTART ? chat(url, bytes) : `closed with ${code}`)
     socket.on('close', reconnect).on('open', () => socket.send(Buffer.alloc(bytes)))
     socket.on('message', (data) => {
       resolve(String(data))
@@ -129,7 +120,7 @@ for (const [name, program] of Object.entries({ 'web services': webService, sidec
         if (!entry.isInService) continue
         entry.inFlight++
         const url = `http://127.0.0.1:${entry.port}/user-${Math.floor(sent / members.length)}`
-        const response = await send(url, bytes, program === sidecar).catch(String)
+        const response = await send(url, bytes).catch(String)
         entry.inFlight--
         const [owner, size] = response.split(' ')
         if (size === `${bytes}`) routes.add(`${client} ${entry.id} ${owner}`)

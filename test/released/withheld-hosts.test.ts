@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import t from 'tap'
 // @ts-expect-error -- The benchmarks have no type declarations.
 import { loadBuild } from '../../bench/entities/build.js'
-import type { EntityRow, EntityTable } from '../../lib/entities/index.js'
+import { SharedStore } from '../support/accounts.js'
 import { until } from '../support/until.js'
 import { built, nameOf, PREVIOUS_RELEASE } from './releases.js'
 
@@ -30,18 +30,8 @@ async function start(folder: string, seeds: string[], options: object) {
 }
 
 function database(description: string): object {
-  const rows = new Map<string, EntityRow>()
-  const table: EntityTable = {
-    load: async (key) => rows.get(key),
-    async commit(key, etag, row) {
-      if (rows.get(key)?.etag !== etag) return false
-      if (row) rows.set(key, row)
-      return true
-    },
-    due: async () => ({ keys: [] }),
-    keys: async () => ({ keys: [...rows.keys()] }),
-  }
-  return { store: { description, open: () => ({ ...table }) } }
+  const store = new SharedStore()
+  return { store: { description, open: (context: object) => store.open(context) } }
 }
 
 t.jobs = 4
