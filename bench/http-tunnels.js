@@ -1,5 +1,5 @@
-// Measures the delay of ring requests beside forwarded downloads, for the table in
-// docs/operations/member-failures.md. Run `npm run build` first. It needs `unshare`, `nft` and `tc`.
+// Measures the delay of ring requests beside forwarded downloads. Tunnels share one connection with those
+// requests, so each download can delay them. Run `npm run build` first. It needs `unshare`, `nft` and `tc`.
 //
 //     node bench/http-tunnels.js
 import { execFileSync, fork } from 'node:child_process'

@@ -1,19 +1,19 @@
-// Measures the figures of the table in docs/operations/member-failures.md. Run `npm run build` first.
+// Measures what each failure of one member costs its callers. Run `npm run build` first.
 //
-//     node bench/member-failures.js [--write] [--build FOLDER] [PART_OF_A_ROW...]
+//     node bench/member-failures.js [--build FOLDER] [PART_OF_A_ROW...]
 //
-// `--write` updates the page, and `--build` measures another built checkout.
-import { readFileSync, writeFileSync } from 'node:fs'
+// Each figure gives the failed and the slow requests out of 500, from two simulated runs in which the
+// failure lasts for two minutes. One of five members has the failure, and owns the keys of 100 of those
+// requests. No request enters at that member. `--build` measures another built checkout.
 import { createServer } from 'node:http'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
-import { formatFile } from '../build/format-file.js'
 import { exhaustDescriptors } from '../test/support/descriptor-shortage.js'
 import { sleep } from './report.js'
 
 const { values, positionals } = parseArgs({
-  options: { write: { type: 'boolean' }, build: { type: 'string', default: '.' } },
+  options: { build: { type: 'string', default: '.' } },
   allowPositionals: true,
 })
 const load = (folder) => import(pathToFileURL(resolve(values.build, 'dist', folder, 'index.js')))
@@ -21,7 +21,6 @@ const { DROP, PASS, simulate } = await load('sim')
 const { Entity, entities, memoryStore } = await load('lib/entities')
 const { httpOnRing, pathPart } = await load('lib/adapters/http')
 
-const PAGE = 'docs/operations/member-failures.md'
 const SEEDS = [1, 2]
 const REQUESTS = 250
 const INTERVAL_MS = 480
@@ -216,6 +215,7 @@ function run(failure, seed) {
   })
 }
 
+console.log(`| The member | ${Object.keys(SERVICES).join(' | ')} |`)
 for (const [name, failure] of Object.entries(FAILURES)) {
   if (positionals.length > 0 && !positionals.some((part) => name.includes(part))) continue
   const outcomes = []
@@ -225,11 +225,5 @@ for (const [name, failure] of Object.entries(FAILURES)) {
     const isMeasured = failure.services?.includes(service) ?? true
     return isMeasured ? `${count(`${service} failed`)}/${count(`${service} slow`)}` : '–'
   })
-  const row = `| ${name} | ${cells.join(' | ')} |`
-  console.log(row)
-  if (!values.write) continue
-  const page = readFileSync(PAGE, 'utf8')
-  const oldRow = new RegExp(`^\\| ${name} +\\|([^|]*\\|){${cells.length}}`, 'm')
-  if (!oldRow.test(page)) throw new Error(`${PAGE} must have a row "${name}"`)
-  writeFileSync(PAGE, await formatFile(PAGE, page.replace(oldRow, row)))
+  console.log(`| ${name} | ${cells.join(' | ')} |`)
 }

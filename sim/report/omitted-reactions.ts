@@ -3,7 +3,7 @@ import { type AppliedFault, PAUSES, sidesOf } from '../simulate/faults/fault-des
 
 // A scenario runs the membership and ownership protocols, but not the layer above them, in which a
 // member with a local problem withdraws from its rings. docs/operations/member-failures.md lists the
-// exact conditions. The conditions here are looser, because they only select a sentence.
+// reasons. The conditions here are looser than the library's, because they only select a sentence.
 
 /** The library does not withdraw a member because of a single shorter fault. */
 const LASTING_MS = 10_000

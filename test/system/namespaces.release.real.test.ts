@@ -4,7 +4,7 @@ import '../support/children.js'
 import { withoutNamespaces } from '../support/namespace.js'
 import { startLan } from './faulty-member/lan.js'
 
-// Confirms rows of docs/operations/member-failures.md with real processes, because the simulator only
+// Confirms rows of bench/member-failures.js with real processes, because the simulator only
 // models the latency of a LAN and a shortage of file descriptors.
 
 const skip = withoutNamespaces()
