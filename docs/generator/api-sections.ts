@@ -36,7 +36,7 @@ const MAIN_SECTIONS: readonly (readonly [title: string, introduction: string, na
   ],
   [
     'Workers and hooks',
-    'See [Hand off slots and their state](../guides/state-transfer.md) for examples, and [Callbacks](limits.md#callbacks) for the rules that apply to your code.',
+    'See [Hand off slots and their state](../guides/state-transfer.md) for examples, and for the time limits of your code.',
     'EachSlot KeyContext KeyList StateTransferHooks Finalizer Finalization',
   ],
   [
