@@ -6,7 +6,9 @@ import { count, withDefaults, ms, rate, type FaultSpec, type ResolvedFault } fro
 
 /**
  * The ways in which an application callback can misbehave. `mixed` picks one of the other ways for
- * each call.
+ * each call. `hang` delays a call until the fault ends, and a `thenable` runs only when it is awaited.
+ * `late` delays the registration, and `twice` repeats it and then calls the first unregister function
+ * again. These two ways do not affect event listeners or the callbacks of `ring.run`.
  */
 export const MISBEHAVIOURS: readonly string[] = [
   'mixed',

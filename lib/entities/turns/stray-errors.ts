@@ -5,6 +5,10 @@ import { type StrayVerdict, turns } from './turn-context.js'
 // A stray error is an unhandled rejection or an uncaught exception. gyre never keeps a listener that
 // changes what Node.js does with such an error. The monitor sees the error first, and adds a listener
 // for that one error if it comes from a turn. Bun needs an exception to that rule.
+//
+// An error is attributed by its async context. A listener runs in the context of the code that emits its
+// event, so its error is not contained if the emitter was created outside the turn. Deno also loses the
+// context of an exception in a timer or a socket's listener, and Bun loses that of `queueMicrotask`.
 
 /** The state below belongs to the real process, whereas the global may refer to a simulated one. */
 const { process } = globalThis
