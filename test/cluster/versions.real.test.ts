@@ -1,18 +1,18 @@
 import { connect } from 'node:net'
 import t, { type Test } from 'tap'
 import { joinIn } from '../../lib/cluster/join.js'
-import { labelOf, type WireVersions } from '../../lib/membership/core/index.js'
+import { labelOf, WIRE_VERSIONS, type WireVersions } from '../../lib/membership/core/index.js'
 import type { Cluster, ClusterOptions } from '../../lib/index.js'
 import { systemRuntime } from '../../lib/runtime/index.js'
 import { bindUdp } from '../../lib/network/transport/index.js'
 import { CheckedTransport } from '../../lib/network/transport/internal.js'
 import { splitEndpoint } from '../../lib/base/endpoint.js'
+import { speaksVersion1 } from '../../lib/base/wire-version.js'
 import { until } from '../support/until.js'
 
-// Tests a rolling upgrade to a later wire protocol version. See docs/operations/upgrading.md.
+// Tests a rolling upgrade to a later wire protocol version. See docs/internals/protocol.md.
 
-const NOW: WireVersions = { least: 1, most: 1 }
-const NEXT: WireVersions = { least: 1, most: 2 }
+const PREVIOUS: WireVersions = { least: 1, most: 1 }
 const LATER: WireVersions = { least: 2, most: 3 }
 
 async function join(t: Test, versions: WireVersions, options: ClusterOptions): Promise<Cluster> {
@@ -25,10 +25,10 @@ async function join(t: Test, versions: WireVersions, options: ClusterOptions): P
 t.test(
   'the cluster switches to the later wire version once every member supports it',
   async (t) => {
-    const first = await join(t, NOW, { id: 'a' })
+    const first = await join(t, PREVIOUS, { id: 'a' })
     const seeds = [first.self.endpoint]
-    const second = await join(t, NOW, { id: 'b', seeds })
-    const early = await join(t, NEXT, { id: 'c', seeds })
+    const second = await join(t, PREVIOUS, { id: 'b', seeds })
+    const early = await join(t, WIRE_VERSIONS, { id: 'c', seeds })
     const all = [first, second, early]
     for (const one of all) one.handle('hi', ({ from }) => Buffer.from(`${from}, ${one.id}`))
     await until(() => all.every(({ members }) => members.length === 3))
@@ -36,6 +36,10 @@ t.test(
       all.map(({ wireVersion }) => wireVersion),
       [1, 1, 1],
       'the oldest member determines the version',
+    )
+    t.same(
+      ['a', 'c', 'unknown'].map((id) => speaksVersion1(early.member(id))),
+      [true, false, true],
     )
     t.equal(String(await early.request('a', 'hi', Buffer.alloc(0))), 'c, a')
     t.equal(String(await first.request('c', 'hi', Buffer.alloc(0))), 'a, c')
@@ -51,7 +55,7 @@ t.test(
     })
     await second.leave()
     await first.leave()
-    const again = await join(t, NEXT, { id: 'a', seeds: [early.self.endpoint] })
+    const again = await join(t, WIRE_VERSIONS, { id: 'a', seeds: [early.self.endpoint] })
     await until(() => again.wireVersion === 2 && early.wireVersion === 2)
     const latest = await join(t, LATER, { id: 'd', seeds: [early.self.endpoint] })
     await until(() => latest.members.length === 3)
@@ -60,7 +64,7 @@ t.test(
 )
 
 t.test('messages and fields from a later version are skipped', async (t) => {
-  const one = await join(t, NOW, { id: 'a' })
+  const one = await join(t, PREVIOUS, { id: 'a' })
   const { ip, port } = splitEndpoint(one.self.endpoint)
   // A message with the unknown field number 40 and a three-byte payload.
   const unknown = Buffer.from([0xc2, 0x02, 3, 1, 2, 3])

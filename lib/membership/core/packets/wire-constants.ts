@@ -1,13 +1,13 @@
 import { hash32String } from '../../../base/hash.js'
 
-/** An inclusive range of wire protocol versions. See docs/operations/upgrading.md. */
+/** An inclusive range of wire protocol versions. See docs/internals/protocol.md. */
 export interface WireVersions {
   readonly least: number
   readonly most: number
 }
 
 /** The wire protocol versions that this release supports. */
-export const WIRE_VERSIONS: WireVersions = { least: 1, most: 1 }
+export const WIRE_VERSIONS: WireVersions = { least: 1, most: 2 }
 
 /** Maximum number of membership updates in one packet. */
 export const MAX_UPDATES = 127
