@@ -119,8 +119,7 @@ export class ResponseWatch {
   private mayRespond({ awaitsAck }: PendingResponse, awaited: Awaited): boolean {
     const { peers } = this.ring
     const member = peers.live(awaited.id)
-    // An unacknowledged request may be on its way to the successor, and has a timeout. If the host
-    // resets the connection instead, even a write is retried, whereas an abort would fail it.
+    // An unacknowledged request may be on its way to the successor, and has a timeout.
     if (member !== undefined && awaitsAck) awaited.instance = member.instance
     const { id, instance } = awaited
     if (member !== undefined) {

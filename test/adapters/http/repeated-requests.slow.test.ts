@@ -1,4 +1,5 @@
 import { createServer } from 'node:http'
+import { connect, createServer as createTcpServer } from 'node:net'
 import t from 'tap'
 import { fetchOnRing, httpOnRing, pathPart } from '../../../lib/adapters/http/index.js'
 import { StartedRequests, nextRequestId } from '../../../lib/adapters/http/started-requests.js'
@@ -91,10 +92,96 @@ t.test('a former owner does not redirect a POST that it has started', async (t) 
   t.same(result, { handled: ['a'], statuses: [502, 503] })
 })
 
+/**
+ * Sends a POST through node 0 and a proxy of the owner, node 1. The proxy breaks the first connection
+ * before the acknowledgement has passed, either before or after it has delivered the request, and then
+ * calls `event`. Returns the status, and the processes that have run the request.
+ */
+function postThroughProxy({ isDelivered, heir = 'node-2' }, event) {
+  const [clusters, runs] = [[], []]
+  const proxy = { hasBroken: false, isDown: false }
+  let processes = 0
+  const program = async (node) => {
+    const name = processes++ < 3 ? `node-${node.index}` : 'successor'
+    const weight = [heir, 'node-1'].includes(`node-${node.index}`) ? 1 : 0
+    const cluster = (clusters[node.index] = (await node.join({ weight })).on('fault', () => {}))
+    const options = { keyOf: pathPart(1), addressOf: ({ id }) => `${id}:8081` }
+    const handler = (_request, response) => void (runs.push(name), response.end())
+    createServer(httpOnRing(cluster.ring('web', { slots: 8 }), options, handler)).listen(8080)
+    createTcpServer((outer) => {
+      outer.on('error', () => {})
+      if (name === 'node-1' && proxy.isDown) return void outer.destroy()
+      const inner = connect(8080, `node-${node.index}`).on('error', () => {})
+      if (proxy.hasBroken) return void outer.pipe(inner).pipe(outer)
+      if (isDelivered) outer.pipe(inner)
+      ;(isDelivered ? inner : outer).once('data', () => {
+        proxy.hasBroken = proxy.isDown = true
+        outer.destroy()
+      })
+    }).listen(8081)
+  }
+  return simulate({ nodes: 3, seed: 1, program, faults: [], checks: false }, async (world) => {
+    await world.sleep(5_000)
+    const url = `http://node-0:8080/${keysOf(clusters[0].ring('web'), 'node-1', 1)[0]}`
+    const response = world.node(0).run(() => fetch(url, { method: 'POST', body: 'tea' }))
+    await world.until(() => proxy.hasBroken, 1_000)
+    await event({ world, proxy, onOwner: (work) => world.node(1).run(() => work(clusters[1])) })
+    return [(await response).status, ...runs]
+  })
+}
+
+const recover = ({ proxy }) => void (proxy.isDown = false)
+
+async function moveSlots({ world, proxy, onOwner }) {
+  onOwner((owner) => owner.setTraits({ weight: 0 }))
+  await world.sleep(2_000)
+  proxy.isDown = false
+}
+
+const EVENTS = {
+  'is killed': ({ world }) => world.kill(1),
+  'loses its host': ({ world }) => world.crash(1),
+  restarts: ({ world }) => (world.kill(1), world.start(1)),
+  leaves: ({ onOwner }) => onOwner((owner) => owner.leave()),
+  'hands off the slot': moveSlots,
+  'stays unreachable': () => {},
+}
+
+for (const [what, event] of Object.entries(EVENTS)) {
+  t.test(`a POST whose acknowledgement is lost runs once if its owner ${what}`, async (t) => {
+    for (const heir of ['node-0', 'node-2'])
+      t.same(await postThroughProxy({ isDelivered: true, heir }, event), [502, 'node-1'], heir)
+  })
+}
+
+t.test('a POST is not repeated by an owner that may have forgotten it', async (t) => {
+  t.capture(StartedRequests.prototype, 'has', () => false)
+  t.capture(StartedRequests.prototype, 'mayHaveForgotten', () => true)
+  t.same(await postThroughProxy({ isDelivered: true }, recover), [502, 'node-1'])
+})
+
+t.test('a POST is retried once its owner has shown that it has not started it', async (t) => {
+  t.same(await postThroughProxy({ isDelivered: false }, recover), [200, 'node-1'])
+  for (const heir of ['node-0', 'node-2'])
+    t.same(await postThroughProxy({ isDelivered: false, heir }, moveSlots), [200, heir])
+})
+
 t.test('an owner remembers at least 10,000 requests, and fewer than 20,000', async (t) => {
   const started = new StartedRequests()
   for (let id = 0; id < 20_000; id++) started.add(`${id}`)
   t.same([started.has('9999'), started.has('10000')], [false, true])
+})
+
+t.test('an owner knows which requests of each process it may have forgotten', async (t) => {
+  const started = new StartedRequests()
+  const [busy, idle] = ['a', 'b'].map((own) => ({ peers: { tokens: { own } } }))
+  const ids = Array.from({ length: 20_000 }, () => nextRequestId(busy))
+  for (const id of ids) started.add(id)
+  const asked = [ids[0], ids[9_999], ids[10_000], nextRequestId(busy), nextRequestId(idle)]
+  t.same(
+    asked.map((id) => started.mayHaveForgotten(id)),
+    [true, true, false, false, false],
+  )
 })
 
 t.test('request ids differ between rings and processes, and are not random', async (t) => {
