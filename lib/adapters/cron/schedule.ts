@@ -31,7 +31,8 @@ export interface ScheduleOptions {
    */
   readonly store: EntityStore
   /**
-   * The IANA time zone of the expression, such as `Europe/Berlin`.
+   * The IANA time zone of the expression, such as `Europe/Berlin`. Abbreviations other than `UTC` and
+   * `GMT` are rejected.
    * @default 'UTC'
    */
   readonly timezone?: string | undefined
