@@ -137,7 +137,10 @@ export class AlarmWorker extends Worker<Alarm> implements TurnSubject {
     await (isEarly ? super.waitUntilDue() : this.nap(1))
     this.isIdle = false
     const delayMs = (): number => this.alarmClock.delayOf(this.key, this.item.at)
-    while (this.due === undefined && delayMs() > 0) await this.nap(delayMs())
+    if (this.due !== undefined || delayMs() === 0) return
+    while (delayMs() > 0) await this.nap(delayMs())
+    // The wait also ends if this host's clock is corrected, and the alarm may then no longer be due.
+    if (this.item.at > this.host.wallMs()) await this.waitUntilDue()
   }
 
   protected async attempt(): Promise<void> {

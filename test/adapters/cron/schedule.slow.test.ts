@@ -320,10 +320,28 @@ t.test('a host that starts with a fast clock runs no time early', async (t) => {
   })
 })
 
-t.test('a schedule that a jump of the clock has run early is a problem', async (t) => {
-  const job = every(10, { missed: 'latest' })
+t.test("a jump of the owner's clock neither runs a future time nor skips a real one", async (t) => {
   await withFleet(
     {},
+    () => ({ job: every(10) }),
+    async (fleet, world) => {
+      await world.sleep(20_000)
+      const [owner, epochMs] = [fleet.owner('job'), Date.now() - world.now]
+      for (const seconds of [DAY_S, -DAY_S]) {
+        world.stepClock(owner, seconds)
+        await world.sleep(30_000)
+        const ageMs = epochMs + world.now - fleet.finished('job').at(-1)
+        t.ok(ageMs >= 0 && ageMs <= 11_000, `the last run is ${ageMs} ms old`)
+      }
+      t.same([gapsOf(fleet.finished('job')), fleet.problems()], [[10_000], []])
+    },
+  )
+})
+
+t.test('a schedule that a jump has run early on one of two hosts is a problem', async (t) => {
+  const job = every(10, { missed: 'latest' })
+  await withFleet(
+    { nodes: 2 },
     () => ({ job }),
     async (fleet, world) => {
       await world.sleep(20_000)

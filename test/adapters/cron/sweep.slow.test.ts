@@ -10,6 +10,9 @@ import { withFleet } from './fleet.js'
 const PERIODS = [4, 6]
 /** How long after a partition or a pause the members may still disagree about a runner. */
 const RECOVERY_MS = 10_000
+/** The steps of a clock in seconds with which a process can still join. */
+const STEPS = [90, 7_200, -7_200]
+const DAY_S = 86_400
 
 const every = (seconds, work?) => ({ expression: `*/${seconds} * * * * *`, work })
 const pick = (all) => all[Math.floor(Math.random() * all.length)]
@@ -37,7 +40,18 @@ function incidentsOf(fleet, excuses) {
     await world.sleep(ms)
     nodes.forEach((index) => world.start(index))
   }
+  const step = async (index, seconds, during) => {
+    world.stepClock(index, seconds)
+    await during()
+    world.stepClock(index, -seconds)
+  }
   return [
+    (ms) => step(fleet.owner('quick'), pick([90, DAY_S, 90 * DAY_S]), () => world.sleep(ms)),
+    (ms) =>
+      step(pick(fleet.nodes), pick(STEPS), async () => {
+        await restart([pick(fleet.nodes)], (index) => world[pick(['kill', 'crash'])](index), ms)
+        await world.sleep(5_000)
+      }),
     (ms) => restart([pick(fleet.nodes)], (index) => world.kill(index), ms),
     (ms) => restart([pick(fleet.nodes)], (index) => world.crash(index), ms),
     (ms) => restart(fleet.nodes, (index) => world.kill(index), ms),
@@ -64,6 +78,7 @@ async function play(seed): Promise<string[]> {
   let violations
   await withFleet({ nodes: 4, seed }, releaseOf(0), async (fleet, world) => {
     const excuses = []
+    const epochMs = Date.now() - world.now
     await world.sleep(10_000)
     for (const left = incidentsOf(fleet, excuses); left.length > 0;) {
       const [incident] = left.splice(Math.floor(Math.random() * left.length), 1)
@@ -78,7 +93,10 @@ async function play(seed): Promise<string[]> {
     for (let seconds = 0; seconds < 2_000 && !hasCaughtUp(); seconds += 5) await world.sleep(5_000)
     violations = Object.entries(periods).flatMap(([name, seconds]) => {
       const attempts = fleet.attempts.filter((one) => one.name === name)
-      return judge(attempts, seconds, until, excuses).map((text) => `${name}: ${text}`)
+      const early = attempts.find(({ dueAt, beganAt }) => dueAt > epochMs + beganAt + 1)
+      const found = judge(attempts, seconds, until, excuses)
+      if (early) found.unshift(`${early.dueAt} ran early at ${early.beganAt}`)
+      return found.map((text) => `${name}: ${text}`)
     })
     const [one, other] = fleet.finished('changing').slice(-2)
     if (other - one !== 1_000 * PERIODS[1]) violations.push('the new expression is not in force')
@@ -124,7 +142,7 @@ function judge(attempts, periods, until, excuses): string[] {
 }
 
 t.test(
-  'each due time finishes once and in order through kills, partitions, deploys and restarts',
+  'each due time finishes once, in order and not early through kills, partitions, deploys and clock steps',
   async (t) => {
     const [first, count] = (process.env.SEEDS ?? `1,${rounds(60, 2)}`).split(',').map(Number)
     for (let seed = first; seed < first + count; seed++)

@@ -1,5 +1,6 @@
 import t from 'tap'
 import { Entity, type RegisteredEntities } from '../../../lib/entities/index.js'
+import { clockLeadMs } from '../../../lib/entities/internal.js'
 import { type Members, type World, keyOn, withMembers } from '../members.js'
 
 const HOUR_S = 3_600
@@ -8,6 +9,9 @@ class Session extends Entity<{ fired: string[]; failures: number }> {
   state = {}
   expireIn(ms: number) {
     this.setAlarm(Date.now() + ms)
+  }
+  expireAt(time: number) {
+    this.setAlarm(time)
   }
   keepAlarm() {
     this.setAlarm(this.alarmAt)
@@ -156,4 +160,92 @@ t.test('inherited alarms wait for at most two rounds of samples', async (t) => {
     t.ok(env.fired.length > 0)
   }
   await withNewcomer(3, 2 * HOUR_S, check, silenceFrom(1))
+})
+
+t.test('the correction of a fast clock runs no waiting alarm early', async (t) => {
+  await withNewcomer(3, 2 * HOUR_S, async ({ world, env }) => {
+    await world.sleep(20_000)
+    world.stepClock(0, -2 * HOUR_S)
+    await world.sleep(65_000)
+    t.same(env.fired, [])
+    await world.sleep(6_000)
+    t.equal(env.fired.length, 12)
+  })
+})
+
+/** The ways in which the clock of node 0 gets ahead after its start. */
+const JUMPS: Record<string, (world: World) => unknown> = {
+  'a jump': (world) => world.stepClock(0, 2 * HOUR_S),
+  'a jump while the samples of an earlier jump are in flight': async (world) => {
+    for (const node of [0, 1, 2]) world.stepClock(node, -HOUR_S)
+    await world.sleep(2_000)
+    for (const node of [0, 1, 2]) world.stepClock(node, HOUR_S)
+    world.node(0).run(() => clockLeadMs(world.node(0).cluster!, 'sessions'))
+    world.stepClock(0, 2 * HOUR_S)
+  },
+}
+
+for (const [name, jump] of Object.entries(JUMPS)) {
+  t.test(`${name} runs no alarm early`, async (t) => {
+    await withNewcomer(3, 0, async ({ world, env }) => {
+      await world.sleep(5_000)
+      await jump(world)
+      await world.sleep(78_000)
+      t.same(env.fired, [])
+      await world.sleep(8_000)
+      t.equal(env.fired.length, 12)
+    })
+  })
+}
+
+t.test('a jump is noticed after all clocks have been set back', async (t) => {
+  await withNewcomer(3, 0, async ({ world, env }) => {
+    await world.sleep(5_000)
+    for (const node of [0, 1, 2]) world.stepClock(node, -HOUR_S)
+    await world.sleep(2_000)
+    world.stepClock(0, HOUR_S)
+    await world.sleep(100_000)
+    t.same(env.fired, [])
+  })
+})
+
+t.test('an alarm that is set after a jump follows the clock that has produced it', async (t) => {
+  await withNewcomer(3, 0, async ({ world, env, newcomer }) => {
+    const [relative, absolute] = ['relative', 'absolute'].map((name) => keyOn(newcomer, name))
+    await world.sleep(5_000)
+    const time = Date.now() + 20_000
+    world.stepClock(0, 2 * HOUR_S)
+    await newcomer.get(relative).expireIn(3_000)
+    await newcomer.get(absolute).expireAt(time)
+    await world.sleep(19_000)
+    t.same(env.fired, [relative])
+    await world.sleep(2_000)
+    t.same(env.fired, [relative, absolute])
+  })
+})
+
+t.test('a further jump does not run the alarms that a fast host has set itself', async (t) => {
+  await withNewcomer(3, 2 * HOUR_S, async ({ world, env, newcomer }) => {
+    await newcomer.get(keyOn(newcomer, 'new')).expireIn(60_000)
+    world.stepClock(0, HOUR_S)
+    await world.sleep(50_000)
+    t.same(env.fired, [])
+  })
+})
+
+t.test('a jump of all clocks, or of one of two, runs the alarms without a delay', async (t) => {
+  for (const [hosts, nodes] of [
+    [3, [0, 1, 2]],
+    [2, [0]],
+  ] as const) {
+    await withNewcomer(hosts, 0, async ({ world, env, newcomer }) => {
+      await world.sleep(12_000)
+      for (const node of nodes) world.stepClock(node, HOUR_S)
+      await world.sleep(2_000)
+      t.ok(
+        env.fired.some((key) => newcomer.ring.owns(key)),
+        `${hosts} hosts`,
+      )
+    })
+  }
 })
