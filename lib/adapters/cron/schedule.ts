@@ -32,7 +32,8 @@ export interface ScheduleOptions {
   readonly store: EntityStore
   /**
    * The IANA time zone of the expression, such as `Europe/Berlin`. Abbreviations other than `UTC` and
-   * `GMT` are rejected.
+   * `GMT` are rejected. A fixed time that daylight saving skips runs when the gap ends, and one that
+   * occurs twice runs the first time.
    * @default 'UTC'
    */
   readonly timezone?: string | undefined
@@ -52,7 +53,10 @@ const OPTION_NAMES: NamesOf<ScheduleOptions> = { store: true, timezone: true, mi
  * must be idempotent. Call this function on every member that may run the job.
  *
  * `name` identifies the stored progress, and consists of 1 to 64 letters, digits, dots, hyphens and
- * underscores. `expression` has five fields, or six if it starts with the second.
+ * underscores. A new schedule starts with the first time after its first member has become ready.
+ *
+ * `expression` has five fields, or six if it starts with the second. It can contain names such as `MON`
+ * and `@daily`, and `L` for the last day of the month. `0 0 1-7 * +MON` is the first Monday of each month.
  *
  * @example
  * schedule(cluster, 'billing', '0 0 1 * *', ({ dueAt, signal }) => bill(dueAt, signal), { store })
