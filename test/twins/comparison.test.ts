@@ -1,6 +1,6 @@
 import t from 'tap'
 // @ts-expect-error -- The twin runs have no type declarations.
-import { compare, compareTogether, isSaturated, reduce } from './comparison.js'
+import { compare, compareTogether, isSaturated, mustBeRepaired, reduce } from './comparison.js'
 // @ts-expect-error -- The twin runs have no type declarations.
 import { INTENDED_DIFFERENCES } from './intended.js'
 // @ts-expect-error -- The twin runs have no type declarations.
@@ -107,6 +107,26 @@ t.test('a violation that the old build shows too must be worse on all seeds', as
     counts.map((count) => (count ? { 'stale state': count } : {}))
   t.same(await worse(runsOf(0, 0, 0, 0, 0, 1), runsOf(3, 0)), [])
   t.same(await worse(runsOf(0, 1), runsOf(3)), ['stale state'])
+})
+
+t.test('a fresh program fails only on a crash, a broken guarantee or a clear loss', async (t) => {
+  for (const [figure, old, current, fails] of [
+    ['crash typo', [1], [1], true],
+    ['missing writes', [0, 0], [0, 1], true],
+    ['missing messages', [2, 0], [4, 5], false],
+    ['missing messages', [2, 0], [13, 20], true],
+    ['failed in total', [0, 0], [10, 30], false],
+    ['failed in total', [0, 0], [11, 30], true],
+    ['failed in total', [100], [200], false],
+    ['failed forward BUSY', [0], [500], false],
+    ['lost carried writes', [0], [11], true],
+    ['done forward', [100], [49], true],
+    ['done forward', [100], [80], false],
+    ['longest forward', [5], [5_000], false],
+    ['store reads', [100], [900], false],
+  ]) {
+    t.equal(mustBeRepaired({ figure, old, new: current }), fails, `${figure}: ${old} -> ${current}`)
+  }
 })
 
 t.test('an intended difference covers one figure of some programs, up to its size', async (t) => {

@@ -7,6 +7,8 @@ import { built, PREVIOUS_RELEASE } from '../released/releases.js'
 // @ts-expect-error -- The soak has no type declarations.
 import { runSoak } from '../soak/soak.js'
 // @ts-expect-error -- The twin runs have no type declarations.
+import { mustBeRepaired } from './comparison.js'
+// @ts-expect-error -- The twin runs have no type declarations.
 import { CI_PROGRAMS, formatFinding, TwinRuns } from './twin-runs.js'
 
 /** The error of this invariant is caught, so only the checked build itself can report it. */
@@ -21,6 +23,13 @@ const FAULTS = [
     edit: ['!this.sweep.takeOver(slots)', 'true'],
     program: 'takeover',
     figure: /^longest /,
+    isOnlyCost: true,
+  },
+  {
+    title: 'a leave that loses the carried state',
+    edit: ['inherited ? inherited.state : state', 'inherited?.state'],
+    program: 'deployed-slow',
+    figure: /^lost carried writes/,
   },
   {
     title: 'a cache that returns its own value',
@@ -55,7 +64,7 @@ async function plant(
   return folder
 }
 
-for (const { title, edit, program, figure } of FAULTS) {
+for (const { title, edit, program, figure, isOnlyCost } of FAULTS) {
   t.test(`the twin runs report ${title}`, async (t) => {
     const newFolder = await plant(t, edit)
     const twins = new TwinRuns({
@@ -63,7 +72,8 @@ for (const { title, edit, program, figure } of FAULTS) {
       newFolder,
       cache: '.tap/twins',
     })
-    const findings = (await twins.compare(new Map(CI_PROGRAMS).get(program))).map(formatFinding)
+    const all = await twins.compare(new Map(CI_PROGRAMS).get(program))
+    const findings = (isOnlyCost ? all : all.filter(mustBeRepaired)).map(formatFinding)
     await twins.close()
     t.ok(
       findings.some((line: string) => figure.test(line)),

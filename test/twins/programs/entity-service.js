@@ -134,6 +134,11 @@ export function entityService(gyre, program, world, recorder) {
     return [key, draw(`method ${index}`) < 0.5 ? 'first' : 'second']
   }
 
+  function runSchedule({ dueAt }) {
+    recorder.effect('schedule', dueAt)
+    recorder.finish('schedule', dueAt, Date.now() - dueAt)
+  }
+
   async function watch(front, key) {
     for await (const message of await front.watch(key)) {
       const [id, sentAt] = JSON.parse(message)
@@ -152,6 +157,10 @@ export function entityService(gyre, program, world, recorder) {
           : { host: false }
         env[type] = gyre.entities(cluster, type, Thing, { ...options, ring, timeoutMs })
       }
+      if (isHost && program.usesSchedule) {
+        const store = storeOf(node) ?? gyre.memoryStore()
+        gyre.schedule(cluster, 'report', '*/5 * * * * *', runSchedule, { store })
+      }
       return env
     },
 
@@ -169,7 +178,8 @@ export function entityService(gyre, program, world, recorder) {
     request({ front }, index) {
       const [key, method] = targetOf(index)
       const id = `c${index}`
-      return [method, ledger.acknowledge(id, front.get(key).perform(method, id))]
+      const entity = front.get(key, program.usesCallIds && { callId: id })
+      return [method, ledger.acknowledge(id, entity.perform(method, id))]
     },
 
     audit: (env) => ledger.audit((type, key) => env[type].get(key).summarise()),

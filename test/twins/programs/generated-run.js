@@ -200,7 +200,7 @@ class GeneratedRun {
   }
 }
 
-export function hostsOf({ event, nodes, store, hasWebMember }) {
+function hostsOf({ event, nodes, store, hasWebMember }) {
   // An event needs a majority that it does not hit.
   if (event !== 'none') return Math.max(3, nodes + 1)
   // A new memory store waits for a second host, unless its member is alone.

@@ -65,6 +65,11 @@ const RESILIENCE = {
   crashProbation: [undefined, true],
 }
 
+const DURABLE_WORK = {
+  usesCallIds: [undefined, true],
+  usesSchedule: rarely(undefined, true),
+}
+
 /** The first program that draws each group of ingredients. The programs with lower numbers keep their meaning. */
 const FIRST_NUMBERS = [
   [201, DEPLOYMENT],
@@ -72,12 +77,14 @@ const FIRST_NUMBERS = [
   [301, HTTP_FEATURES],
   [401, HANDOFF_FEATURES],
   [501, RESILIENCE],
+  [601, DURABLE_WORK],
 ]
 
 export const INGREDIENTS = {
   entities: {
     ...COMMON,
     ...DEPLOYMENT,
+    ...DURABLE_WORK,
     crashProbation: RESILIENCE.crashProbation,
     // The store "full" is a memory store that is filled before the load begins.
     store: ['database', 'slow', 'slow', 'custom', 'wrapped', 'memory', 'full', 'full', 'full'],
@@ -268,6 +275,15 @@ export const COMPOSED = Object.fromEntries([
     }),
   ],
   ['deployed-writes', composeWriter(['nested'], { ...DEPLOYED, event: 'join', zones: 2 })],
+  [
+    'durable-work',
+    composeWriter(['nested'], {
+      event: 'kill',
+      load: 'sparse',
+      usesCallIds: true,
+      usesSchedule: true,
+    }),
+  ],
   ['withdrawal', compose('ring', { event: 'lostLeaseStore', load: 'lasting', mode: 'lease' })],
   [
     'withdrawal-carry',

@@ -11,6 +11,9 @@ export function ringService(gyre, program, world, recorder) {
   const { cacheOnRing, gracefulStop, httpOnRing, pathPart } = gyre
   const padding = 'x'.repeat(program.bytes)
 
+  /** The writes that each slot's carried state should contain, on whichever member it is. */
+  const written = new Map()
+
   function workerFor(work) {
     return async ({ slot, key = slot, signal }) => {
       recorder.add(`starts ${work}`)
@@ -35,6 +38,7 @@ export function ringService(gyre, program, world, recorder) {
       if (cache && program.readsCache) await cache.get(id)
       if (program.usesSignals) signal.throwIfAborted()
       counts.set(slot, (counts.get(slot) ?? 0) + 1)
+      written.set(slot, (written.get(slot) ?? 0) + 1)
       if (draw(id) < program.failureRate) throw new Error('planned')
     })
     if (program.usesEach) ring.each(workerFor('each'))
@@ -44,7 +48,10 @@ export function ringService(gyre, program, world, recorder) {
         release: ({ slot }) => encode(counts.get(slot) ?? 0),
         acquire({ slot }, state) {
           recorder.add('starts acquire')
-          counts.set(slot, state ? decode(state) : 0)
+          const count = state ? decode(state) : 0
+          if (written.get(slot) > count)
+            recorder.add('lost carried writes', written.get(slot) - count)
+          for (const map of [counts, written]) map.set(slot, count)
         },
       })
     }

@@ -3,7 +3,7 @@ import { Recorder } from './recorder.js'
 import { REGRESSIONS } from './regressions.js'
 
 /** The entry points whose exports a program uses. */
-export const ENTRY_POINTS = ['./sim', './entities', './cache', './redis', './http']
+export const ENTRY_POINTS = ['./sim', './entities', './cache', './redis', './http', './cron']
 
 /** Runs a generated program or `{ regression: NAME }` in the simulator of a build, and returns its figures. */
 export async function runProgram(gyre, program, seed) {
