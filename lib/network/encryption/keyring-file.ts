@@ -10,11 +10,26 @@ import {
 import { decodeText } from '../../files/text-decoding.js'
 import { type Key, parseKey } from './keyring.js'
 
+/** The length of a key in base64. Fewer bytes can only be meant as the key itself. */
+const MIN_FILE_BYTES = 44
+
 /**
  * Splits the text of a key file into lines, dropping blank lines and comments that start with `#`.
  */
 export function keyLines(text: string): string[] {
-  return text.split('\n').flatMap((line) => line.replace(/#.*/, '').trim() || [])
+  return text.split(/[\r\n]/).flatMap((line) => line.replace(/#.*/, '').trim() || [])
+}
+
+/**
+ * Parses a key, or the content of a key file as text or as bytes.
+ * @throws GyreError `BAD_OPTION` if there is no key, or a key is malformed
+ */
+export function parseKeys(given: string | Uint8Array): Key[] {
+  const isFile = given instanceof Uint8Array && given.length >= MIN_FILE_BYTES
+  const content = isFile ? decodeText(given) : given
+  const keys = typeof content === 'string' ? keyLines(content) : [content]
+  if (keys.length > 0) return keys.map((key) => parseKey(key))
+  throw new OptionError('keys', 'expected at least one key (create a key with gyre keygen)')
 }
 
 /**
