@@ -1,5 +1,5 @@
 import { chmodSync, closeSync, fsyncSync, openSync, statSync } from 'node:fs'
-import { GyreError } from '../../../base/error.js'
+import { badOption, GyreError } from '../../../base/error.js'
 import { select, type SqliteDatabase } from './driver.js'
 
 const MISSING = 'missing'
@@ -19,8 +19,14 @@ export class DatabaseFiles {
   /** The device and the inode of each file, which no other file can have while this one is open. */
   private readonly identities = new Map<string, string | undefined>()
 
+  /** @throws GyreError `BAD_OPTION` if the database is temporary */
   constructor(database: SqliteDatabase) {
     const [[, , path]] = select<[number, string, string]>(database.prepare('pragma database_list'))
+    if (path === '' && !isInMemory(database)) {
+      throw badOption(
+        "database: it was opened without a file name, so SQLite deletes it on exit; pass a file name, or ':memory:' for data that may be lost",
+      )
+    }
     this.database = database
     this.path = path
     this.add(path, false)
@@ -67,6 +73,12 @@ export class DatabaseFiles {
     const identity = this.identities.get(path) ?? identityOf(path)
     if (mustExist || identity !== MISSING) this.identities.set(path, identity)
   }
+}
+
+/** A temporary database has no path either, but only a database in memory rejects a journal file. */
+function isInMemory(database: SqliteDatabase): boolean {
+  const [[mode]] = select<[string]>(database.prepare('pragma journal_mode = delete'))
+  return mode !== 'delete'
 }
 
 /**

@@ -39,7 +39,7 @@ interface ConnectionUse {
  * @example
  * const carts = entities(cluster, 'carts', Cart, { store: sqliteStore('data.db') })
  *
- * @throws GyreError `BAD_OPTION`, also for a file name if the runtime lacks `node:sqlite`;
+ * @throws GyreError `BAD_OPTION`, also for a temporary database, or if the runtime lacks `node:sqlite`;
  * `BAD_STORE` if the database cannot be opened or is read-only
  */
 export function sqliteStore(
