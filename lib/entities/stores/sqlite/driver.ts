@@ -49,7 +49,7 @@ export function openFile(path: string): OwnedDatabase {
   if (sqlite === undefined) {
     throw new GyreError(
       'BAD_OPTION',
-      `cannot open the SQLite file "${path}" because this runtime lacks node:sqlite; install Node.js 22.13 or later, or run "npm install better-sqlite3@12" and pass an open database, as in sqliteStore(new Database(file)); on Bun, import Database from bun:sqlite`,
+      `cannot open the SQLite file "${path}" because this runtime lacks node:sqlite; use Node.js 26 without --no-experimental-sqlite, or on Bun, import Database from bun:sqlite and call sqliteStore(new Database(file))`,
     )
   }
   try {

@@ -68,5 +68,5 @@ t.test('without node:sqlite, the error says what to install', async (t) => {
   const program = "require('gyre/sqlite').sqliteStore('unused.db')"
   const args = ['--no-experimental-sqlite', '--eval', program]
   const { stderr } = await run(process.execPath, args, { env }).catch((error) => error)
-  t.match(stderr, /lacks node:sqlite; install Node\.js 22\.13 .*"npm install better-sqlite3@12"/)
+  t.match(stderr, /lacks node:sqlite; use Node\.js 26 .*bun:sqlite/)
 })

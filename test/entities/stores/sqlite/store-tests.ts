@@ -113,12 +113,23 @@ t.test('a database that cannot be used is reported immediately', async (t) => {
   fails(`${file}.txt`, /not a database/)
 })
 
+t.test('a temporary database is rejected, but a database in memory is not', async (t) => {
+  for (const Database of [DatabaseSync, require('better-sqlite3')]) {
+    for (const mode of ['delete', 'memory', 'off']) {
+      const [temporary, inMemory] = ['', ':memory:'].map((name) => new Database(name))
+      for (const one of [temporary, inMemory]) one.exec(`pragma journal_mode = ${mode}`)
+      t.throws(() => sqliteStore(temporary), { code: 'BAD_OPTION', message: /without a file name/ })
+      t.ok(await open(sqliteStore(inMemory)).commit('a', undefined, row()))
+    }
+  }
+})
+
 t.test('a runtime without node:sqlite can use an open database', async (t) => {
   const { getBuiltinModule } = process
   t.teardown(() => Object.assign(process, { getBuiltinModule }))
   for (const replacement of [undefined, () => undefined]) {
     Object.assign(process, { getBuiltinModule: replacement })
-    t.throws(() => sqliteStore('unused.db'), { code: 'BAD_OPTION', message: /better-sqlite3@12/ })
+    t.throws(() => sqliteStore('unused.db'), { code: 'BAD_OPTION', message: /lacks node:sqlite/ })
   }
   const table = open(sqliteStore(new (require('better-sqlite3'))(':memory:')))
   t.ok(await table.commit('a', undefined, row()))
