@@ -32,6 +32,16 @@ const COLUMNS: Readonly<Record<ChangeKind, readonly Column[]>> = {
 const KINDS = Object.keys(COLUMNS) as ChangeKind[]
 
 /**
+ * A condition that is always true, and makes the commit of its transaction synchronous. A check at the
+ * start cannot ensure that, because a reload or another client of a pooler can change a session's setting
+ * at any time. The null restores the configured value, which may deliberately be `local`.
+ */
+const IS_SYNCHRONOUS = `case
+  when current_setting('synchronous_commit') <> all ('{off,local}') then true
+  when set_config('synchronous_commit', null, true) <> 'off' then true
+  else set_config('synchronous_commit', 'on', true) = 'on' end`
+
+/**
  * Builds the statements that commit a batch. The store keeps no prepared statements, so the server
  * parses and plans each statement, which costs it more than the rows do. A statement therefore contains
  * only the parts that its batch needs.
@@ -40,14 +50,17 @@ export class CommitStatements {
   private readonly table: string
   private readonly layout: string
   private readonly version: string
+  /** Follows the conditions of every statement that writes to the log. */
+  private readonly durability: string
   /** The text of each statement by its shape, of which there are fewer than 100. */
   private readonly texts = new Map<string, string>()
 
   /** `layout` is the expression for the table's layout version, which must equal `version`. */
-  constructor(table: string, layout: string, version: string) {
+  constructor(table: string, layout: string, version: string, mayLoseWrites: boolean) {
     this.table = table
     this.layout = layout
     this.version = version
+    this.durability = mayLoseWrites ? '' : ` and ${IS_SYNCHRONOUS}`
   }
 
   /**
@@ -100,7 +113,7 @@ export class CommitStatements {
       }
       const isUnconfirmed = hasBarrier
         ? `case when current_setting('synchronous_standby_names') <> ''
-            then not ${lock(`type = '' and key = 'layout' and data = '${this.version}'`)} end`
+            then not ${lock(`type = '' and key = 'layout' and data = '${this.version}'${this.durability}`)} end`
         : lock('false')
       const request = requestOf('compare', isSingle, 0, ' with ordinality')
       return `select ${this.layout} as layout, case when ${isUnconfirmed} then 'retry'
@@ -118,16 +131,16 @@ export class CommitStatements {
   private step(kind: ChangeKind, request: Request, order: string): string {
     const { table } = this
     const { from, key, long_key: longKey, expected, etag, data, wake_at: wakeAt } = request
-    const isKnownLayout = `${this.layout} = '${this.version}'`
+    const mayWrite = `${this.layout} = '${this.version}'${this.durability}`
     // Only `case` guarantees that the lock is taken after the conditions have been evaluated.
-    const isLocked = `case when ${isKnownLayout}${order} then exists (
+    const isLocked = `case when ${mayWrite}${order} then exists (
       select from ${table} where type = $1 and key = ${key} and etag = ${expected}
       for update skip locked) end`
     switch (kind) {
       case 'insert':
         return `insert into ${table} (type, key, long_key, etag, data, wake_at)
           select $1, ${key}, ${longKey}, ${etag}, ${data}, ${wakeAt} ${from}
-            where ${isKnownLayout} and ${this.storedEtag(key)} is null order by ${key} collate "C"
+            where ${mayWrite} and ${this.storedEtag(key)} is null order by ${key} collate "C"
           on conflict do nothing returning key`
       case 'update':
         if (from === '') {

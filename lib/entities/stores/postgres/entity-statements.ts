@@ -34,7 +34,7 @@ export interface EntityStatements {
  *
  * The names of subqueries end with `$`, which a table name cannot contain, so neither hides the other.
  */
-export function entityStatements(name: string): EntityStatements {
+export function entityStatements(name: string, mayLoseWrites = false): EntityStatements {
   const table = quoteTableName(name)
   const storedLayout = `coalesce(
     (select data from ${table} where type = '' and key = 'layout'), '${LAYOUT}')`
@@ -79,7 +79,7 @@ end $$`,
           select etag, data, wake_at from ${table} where type = $1 and key = request$.key limit 1
         ) as stored on true
         order by position`,
-    commits: new CommitStatements(table, storedLayout, LAYOUT),
+    commits: new CommitStatements(table, storedLayout, LAYOUT, mayLoseWrites),
     due: new DueStatement(table, layout),
     keys: page(),
     search: page(`, ${isMatch}`),

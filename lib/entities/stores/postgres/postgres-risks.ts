@@ -1,15 +1,19 @@
 import { quoteTableName, type Query } from './query.js'
 
+/** A partitioned table has no rows of its own, so only the persistence of its partitions matters. */
 const SETTINGS = `select current_setting('fsync') as fsync,
-  current_setting('synchronous_commit') as synchronous_commit,
-  (select relpersistence::text from pg_class where oid = to_regclass($1)) as persistence`
+  (select string_agg(oid::regclass::text, ', ' order by relname) from pg_class
+    where relpersistence = 'u' and relkind = 'r' and oid in (
+      select to_regclass($1) union select relid from pg_partition_tree(to_regclass($1)))) as unlogged`
 
 /** Lists the settings that can lose a committed transaction, each with its remedy. */
 export async function findRisks(query: Query, table: string): Promise<string[]> {
-  const [settings] = (await query(SETTINGS, [quoteTableName(table)])).rows
-  const risks = ['fsync', 'synchronous_commit']
-    .filter((name) => settings[name] === 'off')
-    .map((name) => `the server has ${name}=off (set ${name} = on)`)
-  if (settings.persistence !== 'u') return risks
-  return [...risks, 'the table is unlogged (run ALTER TABLE with SET LOGGED)']
+  const [{ fsync, unlogged }] = (await query(SETTINGS, [quoteTableName(table)])).rows
+  const risks: string[] = []
+  // PostgreSQL does not flush what it has written while the setting was off.
+  if (fsync === 'off')
+    risks.push('the server has fsync=off (set fsync = on, reload, and run sync on its host)')
+  if (unlogged)
+    risks.push(`a crash empties unlogged tables (run ALTER TABLE with SET LOGGED on ${unlogged})`)
+  return risks
 }

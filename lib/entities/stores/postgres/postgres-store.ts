@@ -35,6 +35,7 @@ export interface PostgresStoreOptions {
   /**
    * Whether to accept a server that can lose acknowledged writes, as with `fsync=off`, or that
    * hides its settings. Otherwise, a member with such a server takes no slots and stays unready.
+   * With `true`, commits also obey `synchronous_commit = off`, which the store otherwise overrides.
    * @default false
    */
   readonly mayLoseWrites?: boolean | undefined
@@ -77,10 +78,10 @@ export function postgresStore(options: Partial<PostgresPoolStoreOptions>): Postg
     options,
   )
   const { table = 'gyre_entities' } = options
-  const statements = entityStatements(table)
+  const mayLoseWrites = resolveMayLoseWrites(options.mayLoseWrites)
+  const statements = entityStatements(table, mayLoseWrites)
   const timeoutMs = resolveTimeout(options.timeoutMs)
   const query = gate.queryFor(table, timeoutMs)
-  const mayLoseWrites = resolveMayLoseWrites(options.mayLoseWrites)
   let risks: Promise<string[]> | undefined
   // The types of a process start together, so they share one statement.
   const findOwnRisks = (): Promise<string[]> => {
