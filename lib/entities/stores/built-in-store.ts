@@ -45,6 +45,9 @@ export function serversOf(ring: object): Set<FindRisks> {
   return attached(ring, 'entity servers', () => new Set())
 }
 
+/** The server has responded without a setting that decides its durability, so no permission can help. */
+export class UnreportedSettingError extends Error {}
+
 /** Returns the public `open` method of a built-in store. */
 export function publicOpen(store: BuiltInStore): EntityStore['open'] {
   const open = (context: EntityStoreContext): EntityTable => store.open(context)

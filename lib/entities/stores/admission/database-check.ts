@@ -2,7 +2,7 @@ import { GyreError, errorMessage } from '../../../base/error.js'
 import type { Cluster, ClusterRing } from '../../../index.js'
 import type { Deadlines } from '../../calls/deadlines.js'
 import { backgroundDelayMs } from '../../calls/retry-delays.js'
-import { serversOf } from '../built-in-store.js'
+import { serversOf, UnreportedSettingError } from '../built-in-store.js'
 import type { Comparison, TokenCheck } from '../token-check.js'
 import { type ClaimRows, ClusterClaim } from './cluster-claim.js'
 import type { Obstacle } from './obstacle.js'
@@ -15,6 +15,8 @@ const MAX_BACKOFF_STEPS = 3
 
 const PENDING: Obstacle = { reason: 'it is checking its database' }
 const ACCEPT_LOSS = 'or pass mayLoseWrites: true to the store to accept the loss'
+const TRUST_PROVIDER =
+  'confirm with its provider that the server persists every write and evicts nothing, and then pass mayLoseWrites: true to the store'
 
 interface DatabaseCheckDeps {
   readonly cluster: Cluster
@@ -138,12 +140,15 @@ export class DatabaseCheck {
     try {
       risks = (await Promise.all([...serversOf(this.deps.ring)].map((find) => find()))).flat()
     } catch (cause) {
-      const advice = `let the user read them (in Redis, add +info to its ACL), ${ACCEPT_LOSS}`
+      const advice =
+        cause instanceof UnreportedSettingError
+          ? TRUST_PROVIDER
+          : `if the user lacks a permission, grant it (in Redis, add +info to its ACL); otherwise, ${TRUST_PROVIDER}`
       return refuse('its database hides the settings that decide its durability', advice, cause)
     }
     if (risks.length === 0) return undefined
     const reason = `its database can lose acknowledged writes: ${[...new Set(risks)].join(', and ')}`
-    return refuse(reason, `correct the server, ${ACCEPT_LOSS}`)
+    return refuse(reason, `correct the server as described, ${ACCEPT_LOSS}`)
   }
 
   /**

@@ -110,7 +110,12 @@ t.test('a rollout on Redis stops at each mistake', { skip: noRedis }, async (t) 
   const restricted = connect({ username: 'app', password: 'secret', enableReadyCheck: false })
   await client.call('ACL', 'SETUSER', 'one-type', 'on', '>secret', '~new:{counters}*', '+@all')
   const withoutTokens = connect({ username: 'one-type', password: 'secret' })
+  const omitSetting = async (script, keys, args) => {
+    const reply = await client.eval(script, keys.length, ...keys, ...args)
+    return typeof reply === 'string' ? reply.replace(/^aof_enabled.*/m, '') : reply
+  }
   await Promise.all([
+    expectRefusal(redisStore({ evaluate: omitSetting }), /hides the (?!.*ACL).*mayLoseWrites/),
     expectRefusal(redisStore({ client: withoutTokens, prefix: 'new:' }), /cannot compare its/),
     expectRefusal(redisStore({ client, prefix: 'typo:' }), /another database, table or prefix/),
     expectRefusal(redisStore({ client: connect({ db: 1 }) }), /another database/),
@@ -140,13 +145,15 @@ t.test('a rollout on PostgreSQL stops at each mistake', { skip: noPostgres }, as
 
   const refused = await Promise.all([
     expectRefusal(postgresStore({ pool, table: 'typo' }), /another database, table or prefix/),
-    expectRefusal(withSetting('synchronous_commit=off'), /synchronous_commit=off.*mayLoseWrites/),
     expectRefusal(withSetting('default_transaction_read_only=on'), /has failed a request/),
   ])
   await Promise.all(refused.map(({ cluster }) => cluster.leave()))
 
   await pool.query('alter table gyre_entities set unlogged')
-  const waiting = await expectRefusal(store, /the table is unlogged/)
+  const waiting = await expectRefusal(
+    store,
+    /unlogged.*SET LOGGED on gyre_entities\).*mayLoseWrites/,
+  )
   await pool.query('alter table gyre_entities set logged')
   await expectAdmission(waiting)
 

@@ -19,24 +19,23 @@ function redisWith(info: string, mayLoseWrites?: boolean): EntityStore {
   return redisStore({ evaluate: async () => info, mayLoseWrites })
 }
 
-const UNSAFE_POSTGRES = { fsync: 'off', synchronous_commit: 'off', persistence: 'u' }
+const UNSAFE_POSTGRES = { fsync: 'off', unlogged: 'carts, users' }
 const UNSAFE_REDIS = 'aof_enabled:0\r\nmaxmemory_policy:allkeys-lru\r\n'
 
 t.test('each unsafe setting is named with its remedy', async (t) => {
   t.same(await risksOf(postgresWith(UNSAFE_POSTGRES)), [
-    'the server has fsync=off (set fsync = on)',
-    'the server has synchronous_commit=off (set synchronous_commit = on)',
-    'the table is unlogged (run ALTER TABLE with SET LOGGED)',
+    'the server has fsync=off (set fsync = on, reload, and run sync on its host)',
+    'a crash empties unlogged tables (run ALTER TABLE with SET LOGGED on carts, users)',
   ])
-  t.same(await risksOf(redisWith(UNSAFE_REDIS)), [
-    'the server has appendonly no (set appendonly yes and appendfsync always)',
+  t.match(await risksOf(redisWith(UNSAFE_REDIS)), [
+    /^the server has appendonly no \(do not restart .*CONFIG SET appendonly yes/,
     'the server evicts keys with allkeys-lru (set maxmemory-policy noeviction)',
   ])
 })
 
 t.test('safe settings are no risk, and mayLoseWrites accepts any server', async (t) => {
   const stores = [
-    postgresWith({ fsync: 'on', synchronous_commit: 'local', persistence: 'p' }),
+    postgresWith({ fsync: 'on', unlogged: null }),
     redisWith('aof_enabled:1\r\nmaxmemory_policy:volatile-lru\r\n'),
     postgresWith(UNSAFE_POSTGRES, true),
     redisWith(UNSAFE_REDIS, true),
@@ -48,6 +47,7 @@ t.test('safe settings are no risk, and mayLoseWrites accepts any server', async 
 t.test('a response to INFO that omits a setting hides it', async (t) => {
   await t.rejects(risksOf(redisWith('maxmemory_policy:noeviction')), /lacks aof_enabled/)
   await t.rejects(risksOf(redisWith('aof_enabled:1')), /lacks maxmemory_policy/)
+  t.match(await risksOf(redisWith('aof_enabled:0')), [/appendonly no/], 'a known risk comes first')
 })
 
 t.test('mayLoseWrites must be a boolean', async (t) => {
