@@ -23,7 +23,9 @@ import { type SavedPage, namedPagesOf } from './saved-pages.js'
 /** Options of `exportEntities` and `importEntities`. */
 export interface BackupOptions {
   /**
-   * Whether an export replaces an existing file, and whether an import replaces existing entities.
+   * Whether an export replaces an existing file, and whether an import replaces existing entities. An
+   * import then retries their running methods, aborts their tasks, and resets their receipts to those in
+   * the file, so that a restored sender can deliver its messages again.
    * @default false
    */
   readonly overwrite?: boolean | undefined

@@ -32,6 +32,9 @@ interface LossDetectorDeps {
  * other hosts are notified, because a host that has not written lately has no evidence of its own.
  *
  * The pages of logs have a mark of their own if they can be on another shard than the records.
+ *
+ * The marks miss a restore of only some rows, and a loss whose writers have all exited. Restored work then
+ * resumes within about a minute, and a restored message is dropped if a receiver rejects its nested call.
  */
 export class LossDetector {
   readonly counters = { slotsLost: 0 }

@@ -2,7 +2,10 @@ import type { AdapterProblem } from '../../index.js'
 
 /** How long a loss is listed among the member's problems, as in the memory store. */
 const PROBLEM_MS = 3_600_000
-/** All hosts detect a loss within this time, so reports that are closer together concern the same loss. */
+/**
+ * All hosts detect a loss within this time, so reports that are closer together concern the same loss.
+ * After two such losses, a socket can therefore keep an erased value until its entity's next call.
+ */
 export const SAME_LOSS_MS = 5_000
 
 /** All lost writes were confirmed between these times, in milliseconds since the Unix epoch. */

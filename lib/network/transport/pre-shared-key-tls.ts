@@ -13,7 +13,8 @@ import type {
 export const TLS_SETTINGS: SecureContextOptions = {
   minVersion: 'TLSv1.3',
   maxVersion: 'TLSv1.3',
-  // Node.js uses a pre-shared key only with SHA-256, which rules out AES-256.
+  // Node.js uses a pre-shared key only with SHA-256, which rules out AES-256. If an OpenSSL policy forbids
+  // this suite, as security level 4 does, a member still joins, but its requests fail with `UNREACHABLE`.
   ciphers: 'TLS_AES_128_GCM_SHA256',
   ecdhCurve: 'X25519:P-256',
   // An empty list saves the time for loading the root certificates, none of which is trusted.
