@@ -80,6 +80,7 @@ const HARMLESS: readonly Trouble['code'][] = [
   'NO_DATAGRAMS',
   'NO_STREAMS',
   'OVERLOADED',
+  'SCHEDULES_DIFFER',
   'SLOW',
   'TASKS_PAUSED',
 ]

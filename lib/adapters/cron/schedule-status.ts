@@ -1,6 +1,6 @@
 import type { AdapterProblem, AdapterStatus } from '../../index.js'
 import type { ScheduleSummary } from './schedule-entity.js'
-import { isTiming } from './timing.js'
+import { type Timing, isSameTiming, isTiming } from './timing.js'
 
 /** How late a run must be before its schedule is a problem. It exceeds the duration of a failover. */
 const BEHIND_MS = 60_000
@@ -13,6 +13,8 @@ export interface ListedSchedule {
   /** Undefined until the schedule's owner has read its entity. */
   readonly summary: ScheduleSummary | undefined
   readonly isOwn: boolean
+  /** The timings that the hosts declare. The list is empty while a rollout could explain a difference. */
+  readonly timings: readonly Timing[]
 }
 
 /** Validates a summary that another member has sent. */
@@ -43,7 +45,11 @@ export function typeReport(
     schedules.filter(({ isOwn }) => isOwn),
     now,
   )
-  const problems = [...behindProblems(type, schedules, now), ...aheadProblems(schedules, now)]
+  const problems = [
+    ...behindProblems(type, schedules, now),
+    ...aheadProblems(schedules, now),
+    ...differenceProblems(schedules),
+  ]
   return { adapter: 'entities', name: type, labelled, problems }
 }
 
@@ -97,6 +103,25 @@ function aheadProblems(schedules: readonly ListedSchedule[], now: number): Adapt
     message: `the ${subjectOf(ahead)} ahead of the clock, because a future time has already run`,
     effect: 'no run starts until the clock has passed that time',
     help: "correct the members' clocks; to run those times again, give the schedule a new name",
+    urgent: true,
+  }
+  return [problem]
+}
+
+function differenceProblems(schedules: readonly ListedSchedule[]): AdapterProblem[] {
+  const differing = schedules.filter(({ timings }) =>
+    timings.some((one) => !isSameTiming(one, timings[0])),
+  )
+  if (differing.length === 0) return []
+  const described = differing[0].timings.map(
+    ({ expression, timezone, missed }) => `"${expression}" (${timezone}, missed: ${missed})`,
+  )
+  const examples = [...new Set(described)].toSorted().join(' and ')
+  const problem = {
+    code: 'SCHEDULES_DIFFER',
+    message: `the ${subjectOf(differing)} declared in different ways, such as ${examples}`,
+    effect: 'only one declaration applies, and a run can call the job of either service',
+    help: 'give the schedules of different services different names, or finish the rollout',
     urgent: true,
   }
   return [problem]

@@ -15,6 +15,8 @@ const SLOTS = 128
 const TICK_MS = 1_000
 /** How long before its due time a schedule is reviewed, and how often that review is repeated. */
 const REVIEW_MS = 5_000
+/** How long the hosts and their declarations must stay the same before no rollout seems to be in progress. */
+const ROLLOUT_PAUSE_MS = 600_000
 /** The most schedules of one member. It keeps the member's documents far below the size limit of a request. */
 const MAX_SCHEDULES = 10_000
 
@@ -42,6 +44,8 @@ export class Scheduler implements ScheduleEnv {
   private readonly reviewing = new Set<string>()
   /** The wall time until which no schedule needs a review, so that idle schedules cost nothing. */
   private idleUntil = 0
+  /** The monotonic time at which another host's declarations have last arrived or gone. */
+  private declaredAt = 0
 
   constructor(cluster: Cluster, store: EntityStore) {
     const canRunTask = (name: string): boolean => this.jobs.has(name)
@@ -57,7 +61,10 @@ export class Scheduler implements ScheduleEnv {
       peers,
       topic: 'schedules.declarations',
       isValid: isTiming,
-      changed: wake,
+      changed: () => {
+        this.declaredAt = peers.clock.now()
+        wake()
+      },
     })
     this.summaries = new HostDocuments({
       peers,
@@ -177,11 +184,13 @@ export class Scheduler implements ScheduleEnv {
   private list(): ListedSchedule[] {
     const { summaries } = this
     const { all } = summaries
+    const isRollingOut = this.type.ring.peers.clock.now() - this.declaredAt < ROLLOUT_PAUSE_MS
     return [...this.names()].toSorted().map((name) => {
       const owner = this.type.ring.owner(name)?.member
       const summary =
         (owner && summaries.of(owner.id)?.get(name)) ?? all.find((one) => one.has(name))?.get(name)
-      return { name, summary, isOwn: owner?.isSelf === true }
+      const timings = isRollingOut ? [] : this.timingsOf(name)
+      return { name, summary, isOwn: owner?.isSelf === true, timings }
     })
   }
 }

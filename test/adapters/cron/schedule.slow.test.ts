@@ -206,6 +206,30 @@ t.test('a changed expression applies once the last old member has gone', async (
   )
 })
 
+t.test(
+  'different declarations of one name are a problem unless a rollout progresses',
+  async (t) => {
+    const [daily, hourly] = ['@daily', '@hourly'].map((expression) => ({ expression }))
+    const release = (index) => ({ job: index === 2 ? hourly : daily, same: daily })
+    await withFleet({}, release, async (fleet, world) => {
+      const problems = () => fleet.nodes.flatMap((index) => fleet.problems(index))
+      await world.sleep(590_000)
+      t.same(problems(), [])
+      await world.sleep(20_000)
+      const message =
+        'the schedule "job" is declared in different ways, such as "@daily" (UTC, missed: all) and "@hourly" (UTC, missed: all)'
+      for (const index of fleet.nodes)
+        t.match(fleet.status(index).troubles, [{ code: 'SCHEDULES_DIFFER', message }])
+
+      await fleet.stop(0)
+      fleet.release = () => release(2)
+      world.start(0)
+      await world.sleep(10_000)
+      t.same(problems(), [], 'the rollout has continued')
+    })
+  },
+)
+
 t.test('a job runs only where it is declared, whoever owns its schedule', async (t) => {
   const names = ['a', 'b', 'c', 'd', 'e', 'f']
   const release = (index) =>
