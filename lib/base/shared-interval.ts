@@ -15,9 +15,11 @@ export function setSharedInterval(
   periodMs: number,
   callback: () => void,
 ): () => void {
-  const intervals = intervalsByClock.get(clock) ?? new Map<number, SharedInterval>()
-  const interval = intervals.get(periodMs) ?? new SharedInterval(clock, periodMs)
-  intervalsByClock.set(clock, intervals.set(periodMs, interval))
+  const intervals = intervalsByClock.getOrInsertComputed(clock, () => new Map())
+  const interval = intervals.getOrInsertComputed(
+    periodMs,
+    () => new SharedInterval(clock, periodMs),
+  )
   interval.callbacks.add(callback)
   return () => {
     if (!interval.callbacks.delete(callback) || interval.callbacks.size > 0) return

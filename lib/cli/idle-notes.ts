@@ -36,9 +36,7 @@ export function idleNotes(
     const response = reports.has(member.id) ? 'unreported' : 'silent'
     const hint = HINTS[hasQueriedAll ? response : 'unqueried']
     for (const { text, isUnusual } of notesOf(member, reports.get(member.id), hint)) {
-      const group = groups.get(text) ?? { ids: [], isUnusual }
-      group.ids.push(member.id)
-      groups.set(text, group)
+      groups.getOrInsert(text, { ids: [], isUnusual }).ids.push(member.id)
     }
   }
   return [...groups]

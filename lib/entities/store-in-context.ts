@@ -104,8 +104,7 @@ export class StoreInContext implements EntityStore {
 
 /** Opening the first type again would be no repair, because it would hide the rows that the second type has received. */
 function reuseOf(table: EntityTable, { type, ring }: EntityStoreContext): GyreError | undefined {
-  const first = types.get(table) ?? type
-  types.set(table, first)
+  const first = types.getOrInsert(table, type)
   if (first === type) return undefined
   return badOption(
     `entities "${ring.name}": store.open has returned the same object for "${first}" and "${type}", so the types would share their rows; return a new table for each type, and if the store already has data, follow docs/operations/entity-backups.md#recover-the-rows-of-a-reused-table`,

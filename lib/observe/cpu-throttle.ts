@@ -21,8 +21,8 @@ export class CpuThrottle {
       throw new GyreError('BUSY', 'the admin server has too many pending requests; retry later')
     this.waiting++
     const before = this.free
-    let next!: () => void
-    this.free = new Promise((resolve) => (next = resolve))
+    const { promise, resolve: next } = Promise.withResolvers<void>()
+    this.free = promise
     await before
     this.waiting--
     const startedAt = performance.now()

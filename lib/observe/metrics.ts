@@ -131,9 +131,7 @@ interface ScrapeHistory {
 const histories = new WeakMap<Cluster, ScrapeHistory>()
 
 function historyOf(cluster: Cluster): ScrapeHistory {
-  const known = histories.get(cluster) ?? { down: new Set(), haveLeft: false }
-  histories.set(cluster, known)
-  return known
+  return histories.getOrInsertComputed(cluster, () => ({ down: new Set(), haveLeft: false }))
 }
 
 /** Returns the faulty members that hosted nothing, and whose exit must therefore raise no alert. */

@@ -18,8 +18,8 @@ export async function waitAtMost(
   ms: number,
   work: Promise<unknown>,
 ): Promise<void> {
-  let cancel!: () => void
-  const timeout = new Promise<void>((resolve) => void (cancel = runtime.after(ms, resolve)))
+  const { promise: timeout, resolve } = Promise.withResolvers<void>()
+  const cancel = runtime.after(ms, resolve)
   try {
     await Promise.race([work, timeout])
   } finally {

@@ -26,9 +26,7 @@ export class LimitTimer {
     const limit = this.limits.get(name)
     if (limit === undefined) return
     if (FIGURES[name].isSummedOverSlots) {
-      const periods = this.summands.get(name) ?? []
-      periods.push([fromMs, fromMs + ms])
-      this.summands.set(name, periods)
+      this.summands.getOrInsert(name, []).push([fromMs, fromMs + ms])
     } else if (ms === NEVER_MS || Math.round(ms) > limit) this.markBroken(name, fromMs + limit)
   }
 

@@ -218,8 +218,7 @@ class UnansweredPingTracker {
 
   record(source: number, subject: number): void {
     const key = keyOf(this.world, source, subject)
-    const known = this.sources.get(key) ?? new Set<number>()
-    this.sources.set(key, known.add(source))
+    this.sources.getOrInsertComputed(key, () => new Set()).add(source)
   }
 
   /**

@@ -12,7 +12,7 @@ export class BundlePositions {
   constructor(name: string, map: string) {
     this.name = name
     this.map = map
-    this.pattern = new RegExp(`${sourceUrl(name).replaceAll(/\W/g, '\\$&')}:(\\d+):(\\d+)`, 'g')
+    this.pattern = new RegExp(`${RegExp.escape(sourceUrl(name))}:(\\d+):(\\d+)`, 'g')
   }
 
   find(line: number, column: number): [file: string, line: number, column: number] | undefined {

@@ -27,9 +27,8 @@ export class CompiledProgram {
 
   static of(entry: string): CompiledProgram {
     const files = SourceFiles.current()
-    const known = programs.get(files) ?? new Map<string, CompiledProgram>()
-    const program = known.get(entry) ?? new CompiledProgram(entry, files)
-    programs.set(files, known.set(entry, program))
+    const known = programs.getOrInsertComputed(files, () => new Map())
+    const program = known.getOrInsertComputed(entry, () => new CompiledProgram(entry, files))
     return program
   }
 

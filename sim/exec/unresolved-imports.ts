@@ -9,6 +9,7 @@ export class UnresolvedImports {
 
   /** Matches these names, and every name that is not a path. */
   get filter(): RegExp {
+    // esbuild evaluates the filter in Go, which lacks the `\u` escapes of `RegExp.escape`.
     const escaped = Array.from(this.names, (name) => name.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&'))
     return new RegExp(`^(${['[^./]', ...escaped].join('|')})`)
   }

@@ -126,8 +126,7 @@ export function loseInBursts(
   return {
     judge(packet) {
       if (!matches(packet)) return PASS
-      const state = states.get(packet.source) ?? { until: 0, bad: true }
-      states.set(packet.source, state)
+      const state = states.getOrInsertComputed(packet.source, () => ({ until: 0, bad: true }))
       if (packet.time >= state.until) {
         state.bad = !state.bad
         state.until = packet.time + spanUs(packet, state.bad)

@@ -74,9 +74,8 @@ export class BroadcastThrottle {
 
   private apply(from: string, queue: string, isPaused: boolean): void {
     if (!this.pauses.has(queue) && this.pauses.size >= MAX_PAUSED_QUEUES) return
-    const pause = this.pauses.get(queue) ?? newPause()
+    const pause = this.pauses.getOrInsertComputed(queue, newPause)
     const { requests } = pause
-    this.pauses.set(queue, pause)
     requests.get(from)?.()
     requests.delete(from)
     const expire = (): void => this.apply(from, queue, false)
@@ -88,7 +87,6 @@ export class BroadcastThrottle {
 }
 
 function newPause(): Pause {
-  let end!: () => void
-  const ended = new Promise<void>((resolve) => (end = resolve))
+  const { promise: ended, resolve: end } = Promise.withResolvers<void>()
   return { requests: new Map(), ended, end }
 }

@@ -101,9 +101,7 @@ export class ClusterEventLogger {
   }
 
   private count(what: string, count: number, log: Aggregate['log']): void {
-    const aggregate = this.aggregates.get(what) ?? { count: 0, log }
-    aggregate.count += count
-    this.aggregates.set(what, aggregate)
+    this.aggregates.getOrInsert(what, { count: 0, log }).count += count
     this.cancel ??= this.deps.runtime.after(WINDOW_MS, () => this.flush())
   }
 }

@@ -21,8 +21,10 @@ export class FailedSessions {
 
   /** Sends the call that closes a session, and retains the call until it has succeeded. */
   add(to: string, close: Uint8Array): void {
-    const backlog = this.backlogs.get(to) ?? { calls: new Set(), closing: undefined }
-    this.backlogs.set(to, backlog)
+    const backlog = this.backlogs.getOrInsertComputed(to, () => ({
+      calls: new Set(),
+      closing: undefined,
+    }))
     backlog.calls.add(close)
     this.send(to, backlog, close).catch(() => {})
   }

@@ -105,8 +105,7 @@ export class OrderedQueue implements OrderedSender {
   async flush(): Promise<void> {
     if (this.error !== undefined) throw this.error
     if (this.sent === this.handled) return
-    const flushed = this.flushes.get(this.sent) ?? deferred()
-    this.flushes.set(this.sent, flushed)
+    const flushed = this.flushes.getOrInsertComputed(this.sent, deferred)
     this.session.hurry()
     await flushed.promise
   }
@@ -155,16 +154,11 @@ export class OrderedQueue implements OrderedSender {
   }
 }
 
-interface Deferred {
-  readonly promise: Promise<void>
-  readonly resolve: () => void
-  readonly reject: (error: GyreError) => void
-}
+type Deferred = PromiseWithResolvers<void>
 
 /** Creates a promise that may be ignored, because failures are also reported to `onError`. */
 function deferred(): Deferred {
-  let settle!: Omit<Deferred, 'promise'>
-  const promise = new Promise<void>((resolve, reject) => (settle = { resolve, reject }))
-  promise.catch(() => {})
-  return { promise, ...settle }
+  const created = Promise.withResolvers<void>()
+  created.promise.catch(() => {})
+  return created
 }

@@ -117,8 +117,7 @@ export class OrderedReceiver {
 
   private open(from: string, { topic }: OrderedCall): Partial<OrderedReply> {
     if (this.deps.handlers.get(topic) === undefined) return { refusal: ORDERED_REFUSAL.noHandler }
-    const sessions = this.sessions.get(from) ?? new Map<number, Session>()
-    this.sessions.set(from, sessions)
+    const sessions = this.sessions.getOrInsertComputed(from, () => new Map())
     if (sessions.size >= MAX_SESSIONS) {
       const idle = [...sessions].find(([, session]) => !this.busy.has(session))
       if (idle === undefined) return { refusal: ORDERED_REFUSAL.busy }

@@ -25,9 +25,7 @@ export class FailureBudget {
   }
 
   static of(memory: MemoryAccount): FailureBudget {
-    const budget = budgets.get(memory) ?? new FailureBudget(memory)
-    budgets.set(memory, budget)
-    return budget
+    return budgets.getOrInsertComputed(memory, () => new FailureBudget(memory))
   }
 
   /** Must be called after a group has grown by `bytes`, or has shrunk if `bytes` is negative. */

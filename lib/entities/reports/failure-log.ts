@@ -190,9 +190,8 @@ export class FailureLog {
     // A local caller's key can be a slice of a large text too.
     const key = truncate(known.key, Infinity)
     const message = truncate(known.message, MAX_MESSAGE_LENGTH).toWellFormed()
-    const group = this.byKind.get(kind) ?? new Group(kind, this.budget)
+    const group = this.byKind.getOrInsertComputed(kind, () => new Group(kind, this.budget))
     const retentionMs = LONG_RETENTION_MS[kind] ?? RETENTION_MS
-    this.byKind.set(kind, group)
     group.add({ ...known, key, message }, this.wallMs() + delayMs + retentionMs)
   }
 

@@ -54,8 +54,10 @@ export class TurnReporter {
 
   /** Emits a fault about work that is retried, unless a similar fault was emitted recently. */
   retrying(topic: string, error: GyreError): void {
-    const throttle = this.throttles.get(topic) ?? new ReportThrottle(REPORT_INTERVAL_MS)
-    this.throttles.set(topic, throttle)
+    const throttle = this.throttles.getOrInsertComputed(
+      topic,
+      () => new ReportThrottle(REPORT_INTERVAL_MS),
+    )
     if (throttle.admit(this.deps.now())) this.deps.fault(error)
   }
 

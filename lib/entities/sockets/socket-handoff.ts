@@ -34,9 +34,9 @@ export class SocketHandoff {
     const { ring, key } = deps
     this.deps = deps
     this.startedAt = ring.peers.clock.now()
-    let end!: () => void
-    const ended = new Promise<void>((resolve) => (end = resolve)).then(deps.protectTurns())
-    this.end = end
+    const { promise, resolve } = Promise.withResolvers<void>()
+    const ended = promise.then(deps.protectTurns())
+    this.end = resolve
     // A drain waits for a run until its timeout. The connection's own run has none.
     void Promise.allSettled([ring.run(key, () => ended, { timeoutMs: MAX_WAIT_MS })])
   }

@@ -34,8 +34,7 @@ export class RepetitionAudit {
   started(kind: Kind, id: string, nowMs: number = performance.now()): void {
     const { delaysMs, runs } = RULES[kind]
     const name = `the ${kind} ${id}`
-    const entry = this.runs.get(name) ?? { count: 0, earliestMs: nowMs }
-    this.runs.set(name, entry)
+    const entry = this.runs.getOrInsertComputed(name, () => ({ count: 0, earliestMs: nowMs }))
     entry.count++
     if (nowMs < entry.earliestMs) {
       this.report(

@@ -13,8 +13,7 @@ export class Interner {
   /** Returns the stored value with the same contents. `value` must not be modified afterwards. */
   intern<T>(value: T): Interned<T> {
     const key = createHash('sha256').update(JSON.stringify(value, expand)).digest('base64')
-    const known = this.known.get(key) ?? { id: this.known.size + 1, value }
-    this.known.set(key, known)
+    const known = this.known.getOrInsertComputed(key, () => ({ id: this.known.size + 1, value }))
     return known as Interned<T>
   }
 }

@@ -67,9 +67,7 @@ const timeOrigins = new WeakMap<ProcessContext, number>()
 
 /** Returns `performance.timeOrigin`, which a later step of the wall clock does not change. */
 export function timeOriginOf(context: ProcessContext): number {
-  const origin = timeOrigins.get(context) ?? context.wallMs() - context.now()
-  timeOrigins.set(context, origin)
-  return origin
+  return timeOrigins.getOrInsertComputed(context, () => context.wallMs() - context.now())
 }
 
 /**

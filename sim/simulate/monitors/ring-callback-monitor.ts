@@ -101,8 +101,7 @@ export class RingCallbackMonitor {
           idleSinceMs.delete(slot)
           continue
         }
-        const sinceMs = idleSinceMs.get(slot) ?? this.nowMs
-        idleSinceMs.set(slot, sinceMs)
+        const sinceMs = idleSinceMs.getOrInsert(slot, this.nowMs)
         if (sinceMs <= quietSinceMs) this.fail('R22', slot, `no worker has run since ${sinceMs} ms`)
       }
     }
@@ -201,8 +200,7 @@ export class RingCallbackMonitor {
       if (!succeeded) return
       packed?.(value)
       if (packed !== undefined && value instanceof Uint8Array) {
-        const digests = ledger.packed.get(value.length) ?? new Set()
-        ledger.packed.set(value.length, digests.add(digestOf(value)))
+        ledger.packed.getOrInsertComputed(value.length, () => new Set()).add(digestOf(value))
       }
       if (hook === 'acquire' && !record.open(tenure, digest)) {
         this.fail('R20', slot, 'the acquire hook received the same transferred state twice')

@@ -115,8 +115,10 @@ export class SlotChecks {
     return (surroundings, options) => {
       const { name, settings } = options
       const key = `${this.world.clusterOf(instance.index)} ${options.wireName}`
-      const ledger = this.ledgers.get(key) ?? new RingStateLedger(name, settings.drainMs)
-      this.ledgers.set(key, ledger)
+      const ledger = this.ledgers.getOrInsertComputed(
+        key,
+        () => new RingStateLedger(name, settings.drainMs),
+      )
       const monitor = new RingCallbackMonitor(instance, ledger, this.report)
       const { work } = surroundings
       const watching: Partial<SlotWork> = {
@@ -270,8 +272,7 @@ export class SlotChecks {
    */
   private canTransferState(ledger: RingStateLedger): boolean {
     if (ledger.packed.size === 0 && ledger.hookMs === 0) return true
-    const gone = this.votersGone.get(ledger) ?? new Set()
-    this.votersGone.set(ledger, gone)
+    const gone = this.votersGone.getOrInsertComputed(ledger, () => new Set())
     let hasSuccessor = false
     for (const { monitor, ring } of this.membersIn(ledger)) {
       const { instance, isLeaving, withoutCarrierMs } = monitor

@@ -50,8 +50,7 @@ export class LevelDatabases {
   private callWithCallback(name: string, args: Parameters<AnyFunction>): void {
     this.usesCallbacks = true
     const callback = args.pop()
-    let finish: () => void
-    const work = new Promise<void>((resolve) => (finish = resolve))
+    const { promise: work, resolve: finish } = Promise.withResolvers<void>()
     this.addon[name](...args, (...results: unknown[]) => {
       finish()
       if (!this.isClosed) callback(...results)

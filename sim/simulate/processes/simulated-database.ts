@@ -132,8 +132,7 @@ export class SimulatedDatabase {
 
   private lease({ ring, holder, ttlMs, terms }: LeaseBatch): LeaseGrant {
     const options = { slots: MAX_SLOTS, takeAfterMs: ttlMs, opensAt: 0 }
-    const ballot = this.data.leases.get(ring) ?? new LeaseGrantTable(options)
-    this.data.leases.set(ring, ballot)
+    const ballot = this.data.leases.getOrInsertComputed(ring, () => new LeaseGrantTable(options))
     const grants = terms.map(({ giver, token, slots }) => {
       const wants = [{ term: token, slots }]
       return ballot.answer(this.client.virtualMs, { wants, asker: holder, giver })

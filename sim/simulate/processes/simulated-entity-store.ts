@@ -16,8 +16,7 @@ export function simulatedEntityStore(
   const store: EntityStore = {
     isKnownToBeShared: true,
     open({ type }) {
-      const rows = tables.get(type) ?? new Map<string, EntityRow>()
-      tables.set(type, rows)
+      const rows = tables.getOrInsertComputed(type, () => new Map())
       const list = (page: KeyPageRequest, matches: (row: EntityRow) => boolean): KeyPage => {
         const { cursor = '', limit, prefix = '' } = page
         const later: string[] = []

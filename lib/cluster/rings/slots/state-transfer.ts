@@ -379,8 +379,7 @@ export class StateTransfer {
       }
       const why = failure?.why ?? LOSS_REASONS[reason]
       DEV: invariant(why !== undefined, 'only a handoff, a takeover or a leave to end an ownership')
-      const loss = losses.get(why) ?? { slots: [], cause: failure?.cause }
-      losses.set(why, loss)
+      const loss = losses.getOrInsertComputed(why, () => ({ slots: [], cause: failure?.cause }))
       loss.slots.push(slot)
     }
     for (const [why, loss] of losses) faults.stateLost(loss.slots, why, loss.cause)

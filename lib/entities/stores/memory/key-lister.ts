@@ -86,8 +86,7 @@ export class KeyLister {
     }
     for (const slot of slots.filter(isWanted)) {
       const primary = view?.slots[slot].holders[0]
-      const group = slotsByPrimary.get(primary) ?? []
-      slotsByPrimary.set(primary, group)
+      const group = slotsByPrimary.getOrInsert(primary, [])
       group.push(slot)
     }
     const listings = await Promise.all(

@@ -64,9 +64,7 @@ export class MemoryBoard {
   }
 
   static of(cluster: Cluster): MemoryBoard {
-    const board = boards.get(cluster) ?? new MemoryBoard(cluster)
-    boards.set(cluster, board)
-    return board
+    return boards.getOrInsertComputed(cluster, () => new MemoryBoard(cluster))
   }
 
   /** Returns a function that removes the reader. */

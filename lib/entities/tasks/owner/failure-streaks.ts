@@ -15,8 +15,11 @@ export class FailureStreaks {
   private readonly byName = new Map<string, Streak>()
 
   failed(name: string, id: string, now: number): void {
-    const streak = this.byName.get(name) ?? { attempts: 0, tasks: new Set(), failedAt: now }
-    this.byName.set(name, streak)
+    const streak = this.byName.getOrInsertComputed(name, () => ({
+      attempts: 0,
+      tasks: new Set(),
+      failedAt: now,
+    }))
     streak.attempts++
     streak.failedAt = now
     if (streak.tasks.size < URGENT_TASKS) streak.tasks.add(id)

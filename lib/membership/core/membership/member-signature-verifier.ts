@@ -117,8 +117,11 @@ export class MemberSignatureVerifier {
     if (!this.isLastClaimVerified || member === this.self) return
     const proof = bytes.slice(update.proofOffset, update.proofOffset + PROOF_BYTES)
     const incarnation = incarnationOf(update.word)
-    const stored = this.stored.get(member) ?? { alive: NO_PROOF, incarnation: -1, left: NO_PROOF }
-    this.stored.set(member, stored)
+    const stored = this.stored.getOrInsertComputed(member, () => ({
+      alive: NO_PROOF,
+      incarnation: -1,
+      left: NO_PROOF,
+    }))
     if (stateOf(update.word) === LEFT) stored.left = proof
     else if (incarnation > stored.incarnation) {
       stored.alive = proof

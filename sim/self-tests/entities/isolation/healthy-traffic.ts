@@ -80,8 +80,7 @@ export class HealthyTraffic {
     const delayMs = operation === 'alarm' ? Math.ceil(MAX_REMINDER_MS * Math.random()) : 0
     const startMs = world.time / 1_000 + delayMs
     this.pending.set(ticket, () => latencies[operation].push(world.time / 1_000 - startMs))
-    const entry = this.ledger.get(key) ?? { least: 0, most: 0 }
-    this.ledger.set(key, entry)
+    const entry = this.ledger.getOrInsertComputed(key, () => ({ least: 0, most: 0 }))
     entry.most++
     const call = service.call((subjects) => {
       if (operation === 'alarm') return subjects.get(key).remind(Date.now() + delayMs, ticket)

@@ -117,9 +117,7 @@ export class SubjectService {
   }
 
   usageOf(key: string): Usage {
-    const usage = this.usage.get(key) ?? { runs: [], bytes: 0, operations: 0 }
-    this.usage.set(key, usage)
-    return usage
+    return this.usage.getOrInsertComputed(key, () => ({ runs: [], bytes: 0, operations: 0 }))
   }
 
   private envOf(node: SimulatedNode): Omit<SubjectEnv, 'subjects'> {

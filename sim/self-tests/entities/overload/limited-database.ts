@@ -45,8 +45,7 @@ export class LimitedDatabase {
 
   private serverOf(node: SimulatedNode, type: string): RowServer {
     const { costMs } = this
-    const rows: Rows = this.tables.get(type) ?? new Map()
-    this.tables.set(type, rows)
+    const rows: Rows = this.tables.getOrInsertComputed(type, () => new Map())
     const list = (matches: (row: EntityRow) => boolean): Promise<KeyPage> => {
       return this.execute(node, 0, () => ({
         keys: [...rows].flatMap(([key, row]) => (matches(row) ? key : [])),
