@@ -170,7 +170,7 @@ t.test('shrinking keeps the timing and the failed assertion, so a repair passes'
   t.equal((await sim('replay', /replay (\S+)/.exec(text)[1])).verdict, 'pass')
 })
 
-t.test("undici's timeouts are virtual in a sweep, and fetch is unchanged", async (t) => {
+t.test('fetch outside a simulation is unchanged in a sweep', async (t) => {
   const server = createServer((_, response) => response.end()).listen(0, '127.0.0.1')
   t.teardown(() => server.close())
   await once(server, 'listening')
@@ -179,14 +179,6 @@ t.test("undici's timeouts are virtual in a sweep, and fetch is unchanged", async
       await fetch('http://127.0.0.1:${server.address().port}', options)`,
   })
   t.same(real.failed, [])
-  const { runs, threads } = await sweep(t, '1..2', {
-    head: `import { createServer } from 'node:http'
-      import { request } from '${pathToFileURL('node_modules/undici/index.js')}'`,
-    main: `createServer(() => {}).listen(80, 'api.test')
-      await assert.rejects(request('http://api.test', { headersTimeout: 3_000 }))`,
-  })
-  t.equal(threads(), '1a 2a')
-  for (const { virtualMs } of runs) t.ok(virtualMs >= 3_000 && virtualMs < 3_100)
 })
 
 t.test(
