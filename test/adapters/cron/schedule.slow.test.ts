@@ -344,6 +344,27 @@ t.test('a host that starts with a fast clock runs no time early', async (t) => {
   })
 })
 
+t.test(
+  'a fast host runs no time early while it waits for the clock of a crashed host',
+  async (t) => {
+    const names = Array.from({ length: 12 }, (_, at) => `job${at}`)
+    const release = () => Object.fromEntries(names.map((name) => [name, { expression: '@hourly' }]))
+    await withFleet({ nodes: 4 }, release, async (fleet, world) => {
+      await fleet.stop(3)
+      await world.sleep(10_000)
+      world.stepClock(3, 7_200)
+      world.crash(2)
+      world.start(3)
+      await world.sleep(30_000)
+      t.ok(names.some((name) => fleet.owner(name) === 3))
+      t.same(
+        fleet.attempts.filter(({ dueAt }) => dueAt > Date.now()),
+        [],
+      )
+    })
+  },
+)
+
 t.test("a jump of the owner's clock neither runs a future time nor skips a real one", async (t) => {
   await withFleet(
     {},
