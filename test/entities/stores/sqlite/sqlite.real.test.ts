@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process'
-import { readdirSync } from 'node:fs'
+import { copyFileSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import t from 'tap'
@@ -62,6 +62,20 @@ t.test('one process continues after kill -9 and after a restart', async (t) => {
       'only a crash leaves a log',
     )
   }
+})
+
+t.test("the guide's command restores a backup after a crash", async (t) => {
+  const cwd = t.testdir()
+  async function count(stop: string): Promise<number> {
+    const args = ['--input-type=module', '--eval', COUNT_AND_STOP, join(cwd, 'data.db'), stop]
+    return Number((await run(process.execPath, args, { env }).catch((error) => error)).stdout)
+  }
+  await count('leave')
+  copyFileSync(join(cwd, 'data.db'), join(cwd, 'backup.db'))
+  t.equal(await count('kill'), 2)
+  const guide = readFileSync('docs/guides/entity-stores.md', 'utf8')
+  await run('sh', ['-c', /`([^`]*cp backup\.db[^`]*)`/.exec(guide)![1]], { cwd })
+  t.equal(await count('leave'), 2, 'the count continues from the backup')
 })
 
 t.test('without node:sqlite, the error says what to install', async (t) => {
