@@ -1,5 +1,5 @@
 // Guards the field numbers and types of wire protocol version 1. Fields may be added, but changing a field or
-// reusing its number would make other releases misread it. See docs/operations/upgrading.md.
+// reusing its number would make other releases misread it. See docs/internals/protocol.md.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'

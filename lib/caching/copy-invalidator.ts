@@ -4,7 +4,6 @@ import type { CacheClock } from './loading-cache.js'
 
 /** Keys that share a bucket cause a needless request, but never a stale read. */
 const BUCKETS = 1_024
-const PROBE_TIMEOUT_MS = 1_000
 
 /** The members that may hold a copy of a key, each with the longest time for which its copy is still valid. */
 type Holders = readonly (readonly [member: string, leftMs: number])[]
@@ -18,7 +17,6 @@ interface Batch {
 
 interface Member {
   readonly id: string
-  readonly isSelf: boolean
 }
 
 /** The part of `RingPeers` that the invalidation uses. */
@@ -49,7 +47,6 @@ export class CopyInvalidator {
   private readonly readers = new Map<string, { lastAt: number; readonly byBucket: Float64Array }>()
   /** Until this time, any member may hold a copy that it has received from a former owner. */
   private unknownUntil = 0
-  private readonly confirmed = new WeakSet<Member>()
   /** The batches that have not been sent yet, by holder. */
   private readonly batches = new Map<string, Batch>()
 
@@ -103,8 +100,7 @@ export class CopyInvalidator {
   /** Resolves once each holder in the owner's response has dropped its copy, or the copy has expired. */
   async invalidate(key: string, response: Uint8Array): Promise<void> {
     const { clock, self } = this.peers
-    // An owner of 0.8.0 responds with an empty body.
-    const listed = JSON.parse(Buffer.from(response).toString() || '[]') as Holders
+    const listed = JSON.parse(Buffer.from(response).toString()) as Holders
     const holders = listed.filter(([id]) => id !== self.id)
     const drops = holders.map(([id, leftMs]) => {
       const batch = this.batches.get(id) ?? this.openBatch(id)
@@ -113,18 +109,6 @@ export class CopyInvalidator {
       return batch.dropped
     })
     await Promise.all(drops)
-  }
-
-  /** Resolves with whether a member has shown that it cannot drop copies, because it runs 0.8.0. */
-  async isOutdated(member: Member): Promise<boolean> {
-    if (member.isSelf || this.confirmed.has(member)) return false
-    try {
-      await this.requestDrop(member.id, [], PROBE_TIMEOUT_MS)
-      this.confirmed.add(member)
-      return false
-    } catch (error) {
-      return (error as GyreError).code === 'NO_HANDLER'
-    }
   }
 
   /**
@@ -139,9 +123,10 @@ export class CopyInvalidator {
       this.batches.delete(id)
       const leftMs = (): number => Math.max(1, Math.ceil(batch.expiresAt - clock.now()))
       try {
-        await this.requestDrop(id, batch.keys, leftMs())
+        const keys = Buffer.from(JSON.stringify(batch.keys))
+        await peers.request(id, this.topic, keys, { timeoutMs: leftMs() })
       } catch (error) {
-        // A member without the handler has no cache, or runs 0.8.0, whose copies may be stale.
+        // A member without the handler has no cache.
         if ((error as GyreError).code === 'NO_HANDLER' || peers.hasLeft(id)) return
         await new Promise<void>((resolve) => clock.after(leftMs(), resolve))
       }
@@ -149,10 +134,6 @@ export class CopyInvalidator {
     const batch: Batch = { keys: [], expiresAt: 0, dropped: send() }
     this.batches.set(id, batch)
     return batch
-  }
-
-  private requestDrop(id: string, keys: readonly string[], timeoutMs: number): Promise<unknown> {
-    return this.peers.request(id, this.topic, Buffer.from(JSON.stringify(keys)), { timeoutMs })
   }
 }
 

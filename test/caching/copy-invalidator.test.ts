@@ -164,42 +164,6 @@ t.test('a deletion does not wait for a member that has no cache', (t) =>
   }),
 )
 
-/** Returns a number that node-1 owns, and whose string node-0 owns. */
-function splitNumberOf(ring) {
-  const ownerOf = (key) => ring.owner(key).member.id
-  for (let id = 0; ; id++) if (ownerOf(id) === 'node-1' && ownerOf(`${id}`) === 'node-0') return id
-}
-
-t.test('a number is read from its owner if that member runs 0.8.0, and deleted at both', (t) =>
-  withRings(2, {}, async (_world, _clusters, [ring, outdated]) => {
-    // The cache of 0.8.0 has these two routes, and no handler for copies.
-    const dropped = []
-    outdated.handle('cache-get', () => Buffer.from('"from 0.8.0"'), { idempotent: true })
-    outdated.handle('cache-drop', ({ key }) => void dropped.push(key), { idempotent: true })
-    let version = 1
-    const cache = cacheOnRing(ring, { load: async () => version, copyMs: 0 })
-    const id = splitNumberOf(ring)
-    t.strictSame([await cache.get(id), await cache.get(`${id}`)], ['from 0.8.0', 1])
-    version = 2
-    await cache.delete(id)
-    t.strictSame([dropped, await cache.get(`${id}`)], [[id], 2])
-  }),
-)
-
-t.test("a number that 0.8.0 deletes is also deleted at its string's owner and in all copies", (t) =>
-  withCaches(
-    async ({ world, rings, store, readAll }) => {
-      const id = splitNumberOf(rings[0])
-      await readAll(id)
-      store.version++
-      await rings[2].forward('cache-drop', id, new Uint8Array(0))
-      await world.sleep(50)
-      t.same(await readAll(id), Array(4).fill(store.version))
-    },
-    { copyMs: 10_000 },
-  ),
-)
-
 t.test('bytes and their text name the same entry', (t) =>
   withCaches(async ({ store, readAll, change }) => {
     const bytes = new TextEncoder().encode('café')

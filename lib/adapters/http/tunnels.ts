@@ -7,7 +7,7 @@ const TOPIC = 'http-tunnel'
 /**
  * The limits for the tunnels to one member, for all rings together. The tunnels of both directions must
  * leave room for the links of entities. Tunnels are `agreed` if they are the only way in which two members
- * can encrypt. Any other peer may run release 0.8.0, whose connections carry only 4,096 links.
+ * can encrypt. The lower limit bounds the memory that a blocked peer port costs.
  */
 export const MAX_TUNNELS = { agreed: 16_384, fallback: 1_024 } as const
 

@@ -240,7 +240,6 @@ export class PeerDialer {
     const connectDirect = transport
       .connect(roster.endpointOf(id) as Endpoint, this.timeoutFor(id, HOP_TIMEOUT_MS))
       .then(closed, () => undefined)
-    if (!roster.get(id)?.relays) return connectDirect
     const connectReversed = this.connectReversed(id).then(closed, (error) =>
       error === REVERSE_FAILED ? false : undefined,
     )
@@ -348,11 +347,10 @@ export class PeerDialer {
     yield [greeted(connectDirect), headStartMs]
 
     yield* awaitGreetings()
-    const connectReversed =
-      roster.get(id)?.relays && this.budget.spend('reverse', id, () => via(undefined))
+    const connectReversed = this.budget.spend('reverse', id, () => via(undefined))
     if (connectReversed) yield [connectReversed, 0]
 
-    const relays = roster.sample(Infinity).filter((one) => one !== id && roster.get(one)?.relays)
+    const relays = roster.sample(Infinity).filter((one) => one !== id)
     for (let tried = 0; relays.length > 0; tried++) {
       yield* awaitGreetings()
       if (this.stopped || tried >= this.maxRelays(id, isRefused)) return

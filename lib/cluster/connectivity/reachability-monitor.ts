@@ -268,7 +268,7 @@ export class ReachabilityMonitor {
     const { runtime, roster } = this.deps
     const before = this.reached
     this.checking = true
-    const asked = this.sampleFastFirst().filter((id) => roster.get(id)?.relays)
+    const asked = this.sampleFastFirst()
     let all = await Promise.all(asked.slice(0, count).map((id) => this.requestDialBack(id)))
     const isGood = typeof all[0] === 'object' && all[0].datagrams && all[0].streams
     if (count < PEERS_PER_CHECK && !isGood) return this.check(PEERS_PER_CHECK)
@@ -374,8 +374,8 @@ export class ReachabilityMonitor {
       return
     }
     let intervalMs = STANDBY_MS
-    for (const { id, isSelf, relays } of this.deps.roster.live()) {
-      if (isSelf || !relays || this.standbys.has(id)) continue
+    for (const { id, isSelf } of this.deps.roster.live()) {
+      if (isSelf || this.standbys.has(id)) continue
       intervalMs = Math.max(intervalMs, this.deps.dialer.timeoutFor(id, STANDBY_MS))
       void this.openStandby(id)
     }

@@ -215,10 +215,10 @@ export class RelayServer {
    * goes through another relay.
    */
   private *hopsTo(to: string): Generator<PathAttempt> {
-    const { dialer, roster } = this.deps
+    const { dialer } = this.deps
     const direct = dialer.connectDirect(to, dialer.timeoutFor(to, HOP_TIMEOUT_MS))
     yield [direct, dialer.timeoutFor(to, HEAD_START_MS)]
-    if (roster.get(to)?.relays) yield [dialer.connectReversed(to), 0]
+    yield [dialer.connectReversed(to), 0]
   }
 
   private async pipe(from: Stream, to: Stream): Promise<void> {

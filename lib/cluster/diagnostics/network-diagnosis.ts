@@ -420,9 +420,9 @@ export class NetworkDiagnosis {
     const { dialer, messenger, reachability, roster } = this.deps
     // Without file descriptors, every test would fail, and the results would blame the peers.
     if (reachability.lacksDescriptors) return this.pathTests.clear()
-    const isDoubtful = ({ id, state, isSelf, relays }: Member): boolean => {
+    const isDoubtful = ({ id, state, isSelf }: Member): boolean => {
       // Skip suspect members, because they have usually exited.
-      if (state !== 'alive' || isSelf || !relays || dialer.hasStandby(id)) return false
+      if (state !== 'alive' || isSelf || dialer.hasStandby(id)) return false
       return (
         messenger.detoured(id) >= MIN_MISSES_FOR_TCP ||
         dialer.isDoubtful(id) ||

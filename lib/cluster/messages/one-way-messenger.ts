@@ -10,7 +10,6 @@ import {
   waitUntil,
 } from '../../runtime/index.js'
 import { type Datagram, decodeDatagrams, encodeDatagrams } from '../../wire/index.js'
-import type { MemberRoster } from '../members/member-roster.js'
 import type { CallBacklog } from './call-backlog.js'
 import type { HandlerRegistry } from './handler-registry.js'
 import { CallerVisibleError, type MessageCounters } from './message.js'
@@ -53,7 +52,6 @@ interface Loss {
 
 interface OneWayMessengerDeps {
   readonly runtime: Runtime
-  readonly roster: Pick<MemberRoster, 'get'>
   readonly handlers: HandlerRegistry
   readonly backlog: CallBacklog
   readonly counters: MessageCounters
@@ -64,10 +62,6 @@ interface OneWayMessengerDeps {
     body: Uint8Array,
     timeoutMs: number,
   ) => Promise<unknown>
-  /** Sends a message as a datagram. Returns false if the message is too large. */
-  readonly post: (to: string, message: Datagram) => boolean
-  /** Sends a message as a request, whose reply follows its handler. */
-  readonly request: (to: string, message: Datagram) => Promise<unknown>
 }
 
 /**
@@ -79,8 +73,6 @@ export class OneWayMessenger {
   private readonly deps: OneWayMessengerDeps
   /** Contains no empty outbox. */
   private readonly outboxes = new Map<string, Outbox>()
-  /** The process of each member whose release knows no batches. */
-  private readonly olderProcesses = new Map<string, string>()
   private readonly losses = new Map<string, Loss>()
   private readonly reportTimer: CoalescingTimer
   private isStopped = false
@@ -93,7 +85,6 @@ export class OneWayMessenger {
 
   /** Queues a message. Returns a promise if the caller should wait before it sends the next message. */
   send(to: string, topic: string, body: Uint8Array): Promise<void> | undefined {
-    if (this.isOlder(to) && this.deps.post(to, { topic, body })) return undefined
     const outbox = this.outboxes.get(to) ?? this.open(to)
     if (outbox.bytes >= MAX_OUTBOX_BYTES) {
       const why = `${MAX_OUTBOX_BYTES} bytes are already waiting, so await each call of send()`
@@ -114,10 +105,6 @@ export class OneWayMessenger {
     if (!isDone()) await waitUntil(this.deps.runtime, isDone, { intervalMs: 5, timeoutMs })
   }
 
-  forget(id: string): void {
-    this.olderProcesses.delete(id)
-  }
-
   /** Reports all unconfirmed messages now, because the process may be about to exit. */
   stop(): void {
     for (const { to, count, queue, awaitingRoom } of this.outboxes.values()) {
@@ -129,11 +116,6 @@ export class OneWayMessenger {
     this.isStopped = true
     this.reportTimer.stop()
     this.report()
-  }
-
-  private isOlder(id: string): boolean {
-    const instance = this.olderProcesses.get(id)
-    return instance !== undefined && instance === this.deps.roster.get(id)?.instance
   }
 
   private open(to: string): Outbox {
@@ -170,14 +152,12 @@ export class OneWayMessenger {
 
   private async sendBatch(outbox: Outbox, batch: Datagram[], bytes: number): Promise<void> {
     const { to } = outbox
-    const instance = this.deps.roster.get(to)?.instance
     outbox.batchesInFlight++
     outbox.bytesInFlight += bytes
     try {
       await this.transmit(to, encodeDatagrams(batch))
     } catch (error) {
-      if ((error as GyreError).code === 'NO_HANDLER') await this.sendToOlder(to, instance, batch)
-      else this.noteLoss(to, batch.length, error)
+      this.noteLoss(to, batch.length, error)
     }
     outbox.batchesInFlight--
     outbox.bytesInFlight -= bytes
@@ -201,20 +181,6 @@ export class OneWayMessenger {
         if (!isUnsent || this.isStopped || runtime.now() + delayMs > endsAt) throw error
         await sleep(runtime, delayMs)
       }
-    }
-  }
-
-  private async sendToOlder(
-    to: string,
-    instance: string | undefined,
-    batch: Datagram[],
-  ): Promise<void> {
-    if (instance !== undefined) this.olderProcesses.set(to, instance)
-    for (const message of batch.filter((one) => !this.deps.post(to, one))) {
-      await this.deps.request(to, message).catch((error: GyreError) => {
-        const hasArrived = error.code === 'NO_HANDLER' || error.code === 'HANDLER_FAILED'
-        if (!hasArrived) this.noteLoss(to, 1, error)
-      })
     }
   }
 

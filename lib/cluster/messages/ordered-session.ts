@@ -196,11 +196,8 @@ export class OrderedSession {
     try {
       return decodeOrderedReply(await (session === 0 ? failedSessions.open(to, body) : call(body)))
     } catch (error) {
-      const { code } = error as GyreError
-      if (code === 'HANDLER_FAILED') throw error
-      if (code !== 'NO_HANDLER') return undefined
-      const why = 'the member runs a release of gyre that does not support ordered messages'
-      throw new GyreError('NO_HANDLER', `${why}; upgrade the member`)
+      if ((error as GyreError).code === 'HANDLER_FAILED') throw error
+      return undefined
     }
   }
 

@@ -1,7 +1,6 @@
 import { GyreError, badOption, errorMessage } from '../../base/error.js'
 import { attached } from '../../base/package-copies.js'
 import type { Cluster, ClusterRing, Member } from '../../index.js'
-import { unsupportedBy } from './owner-scan.js'
 
 // The admin server finds the operations of an entity type here, so it does not have to load
 // `gyre/entities`. Requests and results are JSON objects, and each operation validates its request.
@@ -24,8 +23,8 @@ type OperationName =
 type Operations = Partial<Record<OperationName, (request: never) => Promise<object>>>
 
 const RELAY_TOPIC = 'gyre:entities'
-/** Members of 0.8.0 expect the operations on tasks on this topic. */
-const TASKS_RELAY_TOPIC = 'gyre:entities.tasks'
+/** A member of wire version 1 relays the operations on tasks on this topic, but accepts them on both. */
+const VERSION_1_TASKS_TOPIC = 'gyre:entities.tasks'
 /** It is longer than the time limit of an operation, and shorter than that of the admin client. */
 const RELAY_TIMEOUT_MS = 12_000
 /** The number of members that are tried, because some of them may have no entity types. */
@@ -48,7 +47,7 @@ function registryOf(cluster: Cluster): Registry {
 export function serveRelayedOperations(cluster: Cluster): () => void {
   const registry = registryOf(cluster)
   if (registry.isServing) return () => {}
-  const stops = [RELAY_TOPIC, TASKS_RELAY_TOPIC].map((topic) =>
+  const stops = [RELAY_TOPIC, VERSION_1_TASKS_TOPIC].map((topic) =>
     cluster.handle(topic, ({ body }) => serve(cluster, body)),
   )
   registry.isServing = true
@@ -93,13 +92,11 @@ export async function runOperation(
   }
   const { types, isServing } = registryOf(cluster)
   const relays = types.has(type) ? [] : cluster.members.filter(usesRing)
-  const topic = name.startsWith('tasks.') ? TASKS_RELAY_TOPIC : RELAY_TOPIC
   for (const { id } of relays.slice(0, MAX_RELAY_ATTEMPTS)) {
     const body = Buffer.from(JSON.stringify({ type, name, request }))
-    const result = await relay(cluster, id, topic, body)
+    const result = await relay(cluster, id, body)
     if (result !== undefined) return result
   }
-  if (relays.length > 0 && topic === TASKS_RELAY_TOPIC) throw unsupportedBy(relays[0].id)
   if (!isServing && relays.length === 0) {
     const problem = `member "${cluster.id}" has not registered the entity type "${type}"`
     throw badOption(`${problem}, and neither has any other running member; check the name`)
@@ -117,14 +114,9 @@ function runLocally(
 }
 
 /** Resolves with undefined if the member does not accept relayed operations. */
-async function relay(
-  cluster: Cluster,
-  id: string,
-  topic: string,
-  body: Uint8Array,
-): Promise<object | undefined> {
+async function relay(cluster: Cluster, id: string, body: Uint8Array): Promise<object | undefined> {
   const response = await cluster
-    .request(id, topic, body, { timeoutMs: RELAY_TIMEOUT_MS })
+    .request(id, RELAY_TOPIC, body, { timeoutMs: RELAY_TIMEOUT_MS })
     .catch((error: GyreError) => {
       if (error.code !== 'NO_HANDLER') throw error
     })

@@ -58,21 +58,20 @@ const RETRY = {
   hasWaited: 14,
 } as const
 
-/** Release 0.8.0 would ignore the id of a call, but refuses a method that it does not know. */
-const CALL_ID_SUFFIX = ' (with a callId, which needs a newer gyre)'
+/** Wire version 1 appends this text to the method of a call with an id. */
+const VERSION_1_SUFFIX = ' (with a callId, which needs a newer gyre)'
 const NONE: string[] = []
 const writer = new FieldWriter()
 /** Consecutive calls usually have the same method and caller. */
 let lastMethod = ''
 let lastCaller = ''
-/** The latest method of a call with an id, and its name on the wire. */
-let lastWithId = { method: '', sent: CALL_ID_SUFFIX }
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] }
 
-export function encodeCall(id: number, call: Call): Uint8Array {
+export function encodeCall(id: number, call: Call, isForVersion1 = false): Uint8Array {
   const { args, after, callId } = call
-  const method = callId === undefined ? call.method : namesOf(call.method).sent
+  const method =
+    callId !== undefined && isForVersion1 ? call.method + VERSION_1_SUFFIX : call.method
   writer.number(CALL.id, id).text(CALL.key, call.key).text(CALL.method, method)
   if (args.every(isWellFormed)) for (const text of args) writer.text(CALL.args, text)
   else for (const text of args) writer.text(CALL.quotedArgs, JSON.stringify(text))
@@ -143,18 +142,11 @@ export function decodeCall(frame: Uint8Array): (Call & { readonly id: number }) 
   }
   if (call.callId !== undefined) {
     const isValid = isDigest(call.callId) && (call.inheritedTtlMs ?? 0) <= MAX_CALL_ID_TTL_MS
-    if (!isValid || !call.method.endsWith(CALL_ID_SUFFIX)) return undefined
-    const isLast = call.method === lastWithId.sent
-    call.method = (
-      isLast ? lastWithId : namesOf(call.method.slice(0, -CALL_ID_SUFFIX.length))
-    ).method
+    if (!isValid) return undefined
+    if (call.method.endsWith(VERSION_1_SUFFIX))
+      call.method = call.method.slice(0, -VERSION_1_SUFFIX.length)
   } else if (call.inheritedTtlMs !== undefined) return undefined
   return isKey(call.key) && isTime(call.startedAt) ? call : undefined
-}
-
-function namesOf(method: string): typeof lastWithId {
-  if (method !== lastWithId.method) lastWithId = { method, sent: [method, CALL_ID_SUFFIX].join('') }
-  return lastWithId
 }
 
 function readRareField(reader: FieldReader, field: number, call: Mutable<Call>): void {

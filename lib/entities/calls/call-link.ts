@@ -1,3 +1,4 @@
+import { speaksVersion1 } from '../../base/wire-version.js'
 import type { RingPeers } from '../../index.js'
 import type { Attempt, Outcome, SentAttempt, Serve } from './call.js'
 import { decodeCall, decodeOutcome, encodeCall, encodeOutcome } from './call-codec.js'
@@ -12,7 +13,11 @@ const TOPIC = 'entity-calls'
 /** Returns the links that carry this member's attempts to other members. */
 export function callLinks(peers: RingPeers): LinkClient<SentAttempt> {
   return new LinkClient<SentAttempt>(peers, TOPIC, (link) => ({
-    encode: (attempt, id) => (attempt.isOver ? undefined : encodeCall(id, attempt)),
+    encode(attempt, id) {
+      if (attempt.isOver) return undefined
+      const isForVersion1 = attempt.callId !== undefined && speaksVersion1(peers.live(link.peer))
+      return encodeCall(id, attempt, isForVersion1)
+    },
     receive(frame) {
       const response = decodeOutcome(frame)
       if (response === undefined) return false

@@ -27,6 +27,9 @@ interface InspectRequest {
   readonly logEnds?: boolean | undefined
 }
 
+/** A member of wire version 1 sends some repairs on these topics, but accepts all of them on the main topic. */
+const VERSION_1_TOPICS = ['entities.dropped', 'entities.replace']
+
 interface RepairRequest {
   readonly key: string
   readonly repair: Repair
@@ -40,10 +43,6 @@ export class EntityOperations {
   private readonly host: EntityHost
   private readonly inspections: OwnerRequests<InspectRequest, EntityDetails>
   private readonly repairs: OwnerRequests<RepairRequest, EntityRepairResult>
-  /** Members of 0.8.0 expect the repairs of dropped messages on a topic of their own. */
-  private readonly droppedRepairs: OwnerRequests<RepairRequest, EntityRepairResult>
-  /** The replacements with a revision have their own topic, because gyre 0.8.0 would ignore that field. */
-  private readonly replacements: OwnerRequests<RepairRequest, EntityRepairResult>
 
   /** Serves the requests of other members and of the admin server until the ring closes. */
   constructor(cluster: Cluster, ring: ClusterRing, host: EntityHost, location: RowLocation) {
@@ -53,8 +52,7 @@ export class EntityOperations {
     this.listing = new KeyListing(ring, host.table, host.failures, location)
     this.inspections = new OwnerRequests(ring, 'entities.inspect', this.inspectOnOwner)
     this.repairs = new OwnerRequests(ring, 'entities.repair', this.repairOnOwner)
-    this.droppedRepairs = new OwnerRequests(ring, 'entities.dropped', this.repairOnOwner)
-    this.replacements = new OwnerRequests(ring, 'entities.replace', this.repairOnOwner)
+    for (const topic of VERSION_1_TOPICS) this.repairs.serveOn(topic)
     serveLossAcknowledgement(cluster, ring, host.losses)
     addOperations(cluster, ring, {
       keys: (request) => this.listing.page(request),
@@ -82,15 +80,10 @@ export class EntityOperations {
     if (!definition.isHost && request?.action === 'replace')
       definition = { ...definition, version: await this.fetchVersion(key, request.version) }
     const repair = prepareRepair(definition, request)
-    return this.requestsFor(repair).send({ key, repair }, (mayHaveRun) => {
+    return this.repairs.send({ key, repair }, (mayHaveRun) => {
       const effect = mayHaveRun ? 'may or may not have taken effect' : 'has not taken effect'
       return `the repair of ${entityName(name, key)} failed, and ${effect}`
     })
-  }
-
-  private requestsFor(repair: Repair): OwnerRequests<RepairRequest, EntityRepairResult> {
-    if ('revision' in repair) return this.replacements
-    return ['resend', 'discard'].includes(repair.action) ? this.droppedRepairs : this.repairs
   }
 
   /**

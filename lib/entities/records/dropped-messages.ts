@@ -3,8 +3,7 @@ import { truncate } from '../../base/truncate.js'
 import { isCount, isString, isStrings } from '../calls/call.js'
 
 // A message whose method has thrown stays in the record of its receiver until an operator acts. It is
-// stored among the receipts. The limits are those of release 0.8.0, which would discard any excess after
-// a rollback.
+// stored among the receipts.
 
 export const DROPPED_CALLER = 'dropped:'
 /** Release 0.8.0 writes an empty entry of this caller beside the messages. It is ignored. */

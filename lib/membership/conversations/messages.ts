@@ -9,10 +9,7 @@ import type { MemberRecord, SyncAnswer, SyncClose, SyncOffer, ToldView } from '.
 export interface StreamPing extends ToldView {
   readonly sequence: number
   readonly target: Uint8Array
-  /**
-   * The sender's id. Members that run the preview 1 release omit this field and the fields of
-   * `ToldView`.
-   */
+  /** The sender's id. */
   readonly from?: Uint8Array
 }
 
@@ -146,7 +143,6 @@ export interface ChannelOpened {
   readonly byTarget?: boolean
   /** The instance id of the responding process. */
   readonly instance?: string | undefined
-  readonly hasLinks?: boolean
 }
 
 /** Consecutive frames of one link on a channel. proto/gyre.proto describes the fields. */

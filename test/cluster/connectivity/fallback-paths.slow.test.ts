@@ -1,9 +1,8 @@
 import { RpcChannel } from '../../../lib/cluster/messages/rpc-channel.js'
 import { PeerDialer } from '../../../lib/cluster/connectivity/peer-dialer.js'
-import type { Messenger } from '../../../lib/cluster/messages/messenger.js'
 import { systemRuntime } from '../../../lib/runtime/index.js'
 import { simulate } from '../../../sim/index.js'
-import { encodeStream, encodeUserPacket } from '../../../lib/wire/index.js'
+import { encodeStream } from '../../../lib/wire/index.js'
 import { componentsOf } from '../../support/components.js'
 import { HandStream, turns } from '../../support/hand-stream.js'
 import t from 'tap'
@@ -72,23 +71,6 @@ t.test('a relay path expires after a while and is discovered again', async (t) =
       // Wait long enough for the fallback path to expire and for the idle channel to close.
       await world.sleep(150_000)
     }
-  })
-})
-
-t.test('a member that cannot relay is sent plain datagrams', async (t) => {
-  await simulate({ nodes: 2 }, async (world) => {
-    const [a, b] = await world.joinAll()
-    await world.until(() => a.members.length === 2, 20_000)
-    const { messenger } = (a as never as { components: { messenger: Messenger } }).components
-    const { roster } = (a as never as { components: { roster: { get(id: string): object } } })
-      .components
-    const { get } = roster
-    roster.get = (id) => ({ ...get.call(roster, id), relays: undefined })
-    const heard: string[] = []
-    b.handle('news', ({ body }) => void heard.push(Buffer.from(body).toString()))
-    messenger.detour('node-1', encodeUserPacket({ datagram: { topic: 'news', body: bytes('hi') } }))
-    await world.sleep(100)
-    t.same(heard, ['hi'])
   })
 })
 

@@ -186,7 +186,6 @@ t.test('a mismatch between IPv4 and IPv6 is reported as the cause of a fault', a
     id,
     endpoint: `${ip}:7946`,
     state: 'alive',
-    relays: true,
   })
   const judge = async (own: string, reached: object): Promise<string[]> => {
     let now = 20_000

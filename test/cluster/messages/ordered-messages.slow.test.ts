@@ -211,7 +211,7 @@ t.test('a handler that hangs is aborted, and does not block other senders', asyn
   })
 })
 
-t.test('a sender fails if the topic has no handler or the release is too old', async (t) => {
+t.test('a sender fails if the topic has no handler', async (t) => {
   await withMembers(async (_, a, b) => {
     faultsOf(a)
     const sendTwo = async (): Promise<void> => {
@@ -222,8 +222,6 @@ t.test('a sender fails if the topic has no handler or the release is too old', a
     await t.rejects(sendTwo(), { code: 'NO_HANDLER', message: /^2 .*no handler for the topic/ })
     const remove = b.handle('rows', () => remove())
     await t.rejects(sendTwo(), { code: 'NO_HANDLER', message: /^1 .*no handler for the topic/ })
-    componentsOf(b).messenger.handlers.addInternal('ordered', () => Buffer.of())()
-    await t.rejects(sendTwo(), { code: 'NO_HANDLER', message: /upgrade the member/ })
   })
 })
 

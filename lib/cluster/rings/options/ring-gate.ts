@@ -33,8 +33,6 @@ export interface RingStanding {
   readonly ignored?: readonly string[] | undefined
   /** @internal See `Participant.version`. */
   readonly version?: number | undefined
-  /** @internal Members of 0.8.0 expect it from every host of an entity type. */
-  readonly revision?: number | undefined
 }
 
 /** Another member that has opened a ring, as a `RingGate` sees it. */
@@ -78,10 +76,10 @@ export function candidatesOf(roster: Pick<MemberRoster, 'all'>, name: string): R
 
 /** Validates and copies the result of a gate. @throws GyreError `BAD_OPTION` */
 export function checkStanding(name: string, standing: RingStanding): RingStanding {
-  const { standby, label, ignored = [], version, revision } = Object(standing) as RingStanding
+  const { standby, label, ignored = [], version } = Object(standing) as RingStanding
   const isLabel = label === undefined || (typeof label === 'string' && LABEL_PATTERN.test(label))
   if (typeof standby === 'boolean' && isLabel && Array.isArray(ignored)) {
-    return { standby, label, ignored: [...ignored], version, revision }
+    return { standby, label, ignored: [...ignored], version }
   }
   throw badOption(`ring "${name}": expected the gate to return a valid RingStanding`)
 }

@@ -24,8 +24,6 @@ import { StoreSurvey } from './store-survey.js'
 
 /** The label of a member that cannot own slots, and whose store therefore does not matter. */
 const EXEMPT = 'none'
-/** Hosts of 0.8.0 mistake a host that omits it for an older release. */
-const REVISION = 1
 /** The winner of a simultaneous start is withheld for a moment too, which is not worth a report. */
 const REPORT_AFTER_MS = 2_000
 /** The interval of the reviews during that time. Later reviews follow the type's ticks. */
@@ -89,7 +87,7 @@ export class HostAdmission {
   /** Implements `RingGate`. */
   decide(others: readonly RingCandidate[], slots: number): RingStanding {
     const own = { id: this.cluster.id, kind: this.kind, slots }
-    const versions = { version: this.version, revision: REVISION }
+    const versions = { version: this.version }
     const table = memoryTableOf(this.ring)
     if (table !== undefined) table.hasWithheldHosts = others.some(({ standby }) => standby)
     if (this.isExempt) {

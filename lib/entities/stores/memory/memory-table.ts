@@ -145,7 +145,7 @@ export class MemoryTable implements EntityTable, RowAccess {
     const { ring } = this.settings
     const run = (kind: Operation['kind'], key: string, etag?: string, row?: EntityRow | null) => {
       const slot = ring.slotOf(routingKeyOf(key))
-      // A page must not hash to the slot that stores it, because members of 0.8.0 derive the same key.
+      // A page must not hash to the slot that stores it, because all releases derive the same key.
       let stored = PAGE_MARK + key
       while (ring.slots > 1 && ring.slotOf(stored) === slot) stored = PAGE_MARK + stored
       return this.run(kind, stored, etag, row, slot)

@@ -26,9 +26,7 @@ export interface Envelope {
   readonly note?: MemoryNote | undefined
   /** Whether the sender had a weight above 0 when it opened the table. Omitted once it has a view. */
   readonly wasHost?: boolean | undefined
-  /** A host of 0.8.0 never yields until every other host has sent this flag. */
-  readonly keepsCopies?: boolean | undefined
-  /** Whether the sender can read a proposed view as changes to its own view. Only a promise has this flag. */
+  /** A proposer sends whole views without this flag of a promise if `speaksVersion1` is true for that proposer. */
   readonly readsChanges?: boolean | undefined
   /** The sender's view, if a proposed view should be encoded as changes to it. It is not sent. */
   readonly base?: View | undefined
@@ -38,10 +36,9 @@ export interface Envelope {
 export function encodeEnvelope(envelope: Envelope): Uint8Array {
   const { from, to, message, isIdle, note, base } = envelope
   const wasHost = envelope.wasHost || undefined
-  const keepsCopies = envelope.keepsCopies || undefined
   const writer = new FrameWriter()
   const memory = note && encodeNote(note)
-  if (message === undefined) return writer.finish({ from, memory, wasHost, keepsCopies })
+  if (message === undefined) return writer.finish({ from, memory, wasHost })
   const { viewId, viewNumber, body } = message
   const idle = isIdle || undefined
   return writer.finish({
@@ -53,7 +50,6 @@ export function encodeEnvelope(envelope: Envelope): Uint8Array {
     idle,
     memory,
     wasHost,
-    keepsCopies,
     readsChanges: envelope.readsChanges || undefined,
   })
 }
@@ -61,13 +57,11 @@ export function encodeEnvelope(envelope: Envelope): Uint8Array {
 /** Decodes an envelope for a replica whose current view is `view`. */
 export function decodeEnvelope(reader: FrameReader, view?: View): Envelope {
   const { header } = reader
-  const { from, to, viewId, viewNumber, body, idle, memory, wasHost, keepsCopies } = header
+  const { from, to, viewId, viewNumber, body, idle, memory, wasHost } = header
   const sender = {
     from: name(from),
     ...(memory !== undefined && { note: decodeNote(memory) }),
     ...(wasHost === true && { wasHost }),
-    ...(keepsCopies === true && { keepsCopies }),
-    ...(header.readsChanges === true && { readsChanges: true }),
   }
   if (body === undefined) return sender
   const message = {

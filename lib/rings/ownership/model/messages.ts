@@ -91,7 +91,7 @@ export type RingMessage =
        * member that is still syncing.
        */
       readonly members?: number
-      /** Whether a sender that is still syncing understands assignments. A member of 0.8.0 does not. */
+      /** A founder makes no assignments without this flag if `speaksVersion1` is true for that founder. */
       readonly takesAssignments?: boolean
     }
   /**

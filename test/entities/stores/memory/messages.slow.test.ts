@@ -147,27 +147,29 @@ t.test('a proposal is sent as changes, which apply only to the same view', async
     t.throws(() => decodeIn(base, frameOf(header as object)))
 })
 
-t.test('a replica that cannot read changes receives whole views, and all agree', async (t) => {
-  await withTables({ nodes: 5, started: 4 }, async (tables, world) => {
-    await tables.fill(0, 50)
-    const forms = new Set<string>()
-    intercept(tables.hosts[0], 'memory.replicate', async (real, text) => {
-      const [, to, form] = /"to":"(node-[12]).*"type":"accept".*?"(changes|view)"/.exec(text) ?? []
-      if (to !== undefined) forms.add(`${to} ${form}`)
-      const response = await real()
-      if (!text.includes('"to":"node-1')) return response
-      return frameOf({ ...new FrameReader(response, 16).header, readsChanges: undefined })
+t.test(
+  'a replica that has promised receives the next view as changes, and all agree',
+  async (t) => {
+    await withTables({ nodes: 5, started: 4 }, async (tables, world) => {
+      await tables.fill(0, 50)
+      const forms = new Set<string>()
+      intercept(tables.hosts[0], 'memory.replicate', async (real, text) => {
+        const [, to, form] =
+          /"to":"(node-[12]).*"type":"accept".*?"(changes|view)"/.exec(text) ?? []
+        if (to !== undefined) forms.add(`${to} ${form}`)
+        return real()
+      })
+      await tables.start(4)
+      await tables.settled()
+      world.kill(3)
+      await tables.settled()
+      t.strictSame(forms, new Set(['node-1 changes', 'node-2 changes']))
+      const [first, ...others] = tables.running.map(({ table }) => replicaOf(table)?.view)
+      t.strictSame(others, [first, first, first])
+      t.same(await tables.survey(2, 50), { 1: 50 })
     })
-    await tables.start(4)
-    await tables.settled()
-    world.kill(3)
-    await tables.settled()
-    t.strictSame(forms, new Set(['node-1 view', 'node-2 changes']))
-    const [first, ...others] = tables.running.map(({ table }) => replicaOf(table)?.view)
-    t.strictSame(others, [first, first, first])
-    t.same(await tables.survey(2, 50), { 1: 50 })
-  })
-})
+  },
+)
 
 t.test('malformed requests are counted and change nothing', async (t) => {
   await withTables({ nodes: 2 }, async (tables, world) => {

@@ -4,7 +4,7 @@ import { assignmentTerm, isAssignment } from '../../../../lib/rings/ownership/mo
 import { deaf, enrolled, ONE_VOTER, rollOf } from '../helpers.js'
 
 /** Lets `a` found a ring, after it has received the first digest of `b`. */
-function found(takesAssignments: boolean) {
+function found() {
   const view = rollOf([enrolled('a'), enrolled('b')])
   const acquisitions: unknown[][] = []
   const host = { ...deaf, acquired: (...given) => void acquisitions.push(given.slice(2)) }
@@ -12,21 +12,15 @@ function found(takesAssignments: boolean) {
   const config = { id: 'a', incarnation: 1, slots: 16, options, now: 0 }
   const protocol = new OwnershipProtocol({ host, work: host, view, ...config })
   const digest = { informed: false, asks: true, parts: protocol.claims.digest(), voters: 0 }
-  protocol.receive(0, 'b', { kind: 'digest', ...digest, takesAssignments })
+  protocol.receive(0, 'b', { kind: 'digest', ...digest })
   const slotOfB = [...Array(16).keys()].find((slot) => view.target(slot) === 'b')!
   return { claims: protocol.claims, slotOfB, acquisitions }
 }
 
 t.test('the founder names the first owners, who acquire slots without a past', async (t) => {
-  const { claims, slotOfB, acquisitions } = found(true)
+  const { claims, slotOfB, acquisitions } = found()
   t.same([claims.holder(slotOfB), claims.isAssigned(slotOfB)], ['b', true])
   t.same(acquisitions, [[undefined, 'join', []]])
-})
-
-t.test('a member of 0.8.0 gets no claim that it would mistake for a lost owner', async (t) => {
-  const { claims, slotOfB, acquisitions } = found(false)
-  t.equal(claims.term(slotOfB), 0n)
-  t.equal(acquisitions.length, 1)
 })
 
 t.test('the assignments of two founders differ, and stay assignments if declined', async (t) => {
