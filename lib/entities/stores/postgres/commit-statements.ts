@@ -35,11 +35,12 @@ const KINDS = Object.keys(COLUMNS) as ChangeKind[]
  * A condition that is always true, and makes the commit of its transaction synchronous. A check at the
  * start cannot ensure that, because a reload or another client of a pooler can change a session's setting
  * at any time. The null restores the configured value, which may deliberately be `local`.
+ *
+ * Only `local` sorts before `off`. The server plans this comparison much faster than a list of values.
  */
-const IS_SYNCHRONOUS = `case
-  when current_setting('synchronous_commit') <> all ('{off,local}') then true
-  when set_config('synchronous_commit', null, true) <> 'off' then true
-  else set_config('synchronous_commit', 'on', true) = 'on' end`
+const IS_SYNCHRONOUS = `(current_setting('synchronous_commit') > 'off'
+  or set_config('synchronous_commit', null, true) <> 'off'
+  or set_config('synchronous_commit', 'on', true) = 'on')`
 
 /**
  * Builds the statements that commit a batch. The store keeps no prepared statements, so the server
@@ -140,7 +141,8 @@ export class CommitStatements {
       case 'insert':
         return `insert into ${table} (type, key, long_key, etag, data, wake_at)
           select $1, ${key}, ${longKey}, ${etag}, ${data}, ${wakeAt} ${from}
-            where ${mayWrite} and ${this.storedEtag(key)} is null order by ${key} collate "C"
+            where ${mayWrite} and ${this.storedEtag(key)} is null
+            ${from === '' ? '' : `order by ${key} collate "C"`}
           on conflict do nothing returning key`
       case 'update':
         if (from === '') {
