@@ -29,19 +29,20 @@ interface Scene {
   readonly newcomer: RegisteredEntities<Session>
 }
 
-/** Sets twelve alarms for 100 s later on the other hosts. Node 0 then starts with this lead. */
+/** Sets twelve alarms for `dueMs` later on the other hosts. Node 0 then starts with this lead. */
 function withNewcomer(
   hosts: number,
   leadSeconds: number,
   body: (scene: Scene) => Promise<void>,
   prepare: (members: Members, world: World) => void = () => {},
+  dueMs = 100_000,
 ): Promise<void> {
   return withMembers(hosts, async (members, world) => {
     const env = { fired: [], failures: 0 }
     const open = (index: number) => members.openOn(index, 'sessions', Session, { env })
     const others = Array.from({ length: hosts - 1 }, (_, at) => open(at + 1))
     await Promise.all(others.map(({ ring }) => ring.settled()))
-    for (let at = 0; at < 12; at++) await others[0].get(`old ${at}`).expireIn(100_000)
+    for (let at = 0; at < 12; at++) await others[0].get(`old ${at}`).expireIn(dueMs)
     await world.sleep(11_000)
     world.stepClock(0, leadSeconds)
     prepare(members, world)
@@ -163,14 +164,16 @@ t.test('inherited alarms wait for at most two rounds of samples', async (t) => {
 })
 
 t.test('the correction of a fast clock runs no waiting alarm early', async (t) => {
-  await withNewcomer(3, 2 * HOUR_S, async ({ world, env }) => {
-    await world.sleep(20_000)
+  const check = async ({ world, env }: Scene): Promise<void> => {
+    // A new owner wakes these entities until it may delete their receipts, which also stops their workers.
+    await world.sleep(300_000)
     world.stepClock(0, -2 * HOUR_S)
-    await world.sleep(65_000)
+    await world.sleep(85_000)
     t.same(env.fired, [])
     await world.sleep(6_000)
     t.equal(env.fired.length, 12)
-  })
+  }
+  await withNewcomer(3, 2 * HOUR_S, check, undefined, 400_000)
 })
 
 /** The ways in which the clock of node 0 gets ahead after its start. */
