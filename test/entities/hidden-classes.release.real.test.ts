@@ -7,7 +7,7 @@ import t, { type Test } from 'tap'
 import '../support/children.js'
 import { noPostgres, startPostgres } from '../support/postgres.js'
 
-// lib/base/merged.ts explains how code can create a hidden class for each object, and avoids that.
+// Code that creates a hidden class for each object slows down every function that reads the object.
 
 const KEYS = 1_000
 /** Matches a new hidden class in V8's log. Symbols are omitted, because each `AbortSignal` adds some. */

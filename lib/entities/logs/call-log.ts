@@ -1,5 +1,4 @@
 import { hash32String } from '../../base/hash.js'
-import { merged } from '../../base/merged.js'
 import { CALL_ID_LENGTH } from '../calls/call-id.js'
 import { type Call, entityName } from '../calls/call.js'
 import { type Failure, withoutStacks } from '../calls/failure.js'
@@ -68,8 +67,8 @@ export function withCall(
   }
   const tail = log.tail.slice()
   tail.push(entry)
-  const next: CallLog = merged(log, { tail, expiresAt: Math.max(expiresAt, log.expiresAt) })
-  return merged(logs ?? {}, { [CALLS]: next })
+  const next: CallLog = { ...log, tail, expiresAt: Math.max(expiresAt, log.expiresAt) }
+  return { ...logs, [CALLS]: next }
 }
 
 /** Returns how much `withCall` adds to a log. */

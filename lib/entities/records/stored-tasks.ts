@@ -1,5 +1,4 @@
 import { textBytes } from '../../base/memory-account.js'
-import { merged } from '../../base/merged.js'
 import { MIN_CHARGED_LENGTH, isCount, isString, isStrings } from '../calls/call.js'
 import { type Failure, isFailure } from '../calls/failure.js'
 
@@ -171,7 +170,7 @@ export function mapTasks(
 }
 
 export function withChanges(task: StoredTask, changes: Partial<StoredTask>): StoredTask {
-  return merged(task, changes)
+  return { ...task, ...changes }
 }
 
 /** Returns a task that has not run yet. */

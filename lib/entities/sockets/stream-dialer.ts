@@ -1,4 +1,3 @@
-import { merged } from '../../base/merged.js'
 import type { LinkEnd, RingPeers } from '../../index.js'
 import { LinkClient } from '../calls/link-client.js'
 import { type OutgoingFrame, type StreamFrame, decodeFrame, encodeFrame } from './stream-frame.js'
@@ -48,7 +47,7 @@ export class StreamDialer {
     const id = ++this.lastId
     listeners.set(id, listener)
     const send: Stream['send'] = (kind, fields = {}) => {
-      if (listeners.has(id)) link.send(merged(fields, { kind, ids: [id] }))
+      if (listeners.has(id)) link.send({ ...fields, kind, ids: [id] })
     }
     const close: Stream['close'] = (code = 0) => {
       send('close', { code })

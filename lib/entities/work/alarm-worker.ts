@@ -1,5 +1,4 @@
 import { invariant } from '../../base/invariant.js'
-import { merged } from '../../base/merged.js'
 import { type Retry, isRetry } from '../calls/call.js'
 import { UNKNOWN_NAME_ADVICE } from '../calls/deploy-advice.js'
 import type { Failure } from '../calls/failure.js'
@@ -92,12 +91,12 @@ export class AlarmWorker extends Worker<Alarm> implements TurnSubject {
 
   change({ alarm }: Work, changes: Attempts): Work {
     DEV: invariant(alarm !== undefined, 'only an alarm that is set to be attempted')
-    const { retryAt, crashes, ...rest } = merged(attemptsOf(alarm), changes)
+    const { retryAt, crashes, ...rest } = { ...attemptsOf(alarm), ...changes }
     DEV: invariant(retryAt !== undefined, 'an alarm to keep a time')
     this.writtenAt = retryAt
     if (retryAt !== alarm.at) this.alarmClock.set(this.key, retryAt)
     return {
-      alarm: merged(alarm, { at: retryAt, attempts: storedAttempts(crashes), ...rest }),
+      alarm: { ...alarm, at: retryAt, attempts: storedAttempts(crashes), ...rest },
     }
   }
 

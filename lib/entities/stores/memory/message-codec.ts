@@ -1,4 +1,3 @@
-import { merged } from '../../../base/merged.js'
 import type { Ballot, Body, Message, View } from '../replication/index.js'
 import {
   expect,
@@ -69,7 +68,7 @@ export function decodeEnvelope(reader: FrameReader, view?: View): Envelope {
     viewNumber: integer(viewNumber),
     body: decodeBody(record(body), reader, view?.id === viewId ? view : undefined),
   }
-  return merged(sender, { to: text(to), message, ...(idle === true && { isIdle: true }) })
+  return { ...sender, to: text(to), message, ...(idle === true && { isIdle: true }) }
 }
 
 export function encodeNote(note: MemoryNote): number[] {

@@ -1,5 +1,4 @@
 import type { CrashLimit, Process } from '../../../base/crash-limit.js'
-import { merged } from '../../../base/merged.js'
 import type { ClusterRing } from '../../../index.js'
 import { LinkClient } from '../../calls/link-client.js'
 import {
@@ -35,7 +34,7 @@ export class OwnerLinks {
     this.ring = ring
     this.serveHere = serveHere
     this.links = new LinkClient<Attempt>(ring.peers, RUNS_TOPIC, (link) => ({
-      encode: ({ body }, id) => encodeMessage(merged(body, { id })),
+      encode: ({ body }, id) => encodeMessage({ ...body, id }),
       receive(frame) {
         const message = decodeMessage(frame)
         if (message?.type !== 'outcome') return false
@@ -72,7 +71,7 @@ export class OwnerLinks {
         hasCrashed: true,
       }
     }
-    if (owner.id === peers.self.id) return this.serveHere(merged(body, { id: 0 }), confirm)
+    if (owner.id === peers.self.id) return this.serveHere({ ...body, id: 0 }, confirm)
     return new Promise((resolve) =>
       this.links.to(owner.id).send({ body, owner, crashes, confirm, resolve }),
     )

@@ -1,5 +1,4 @@
 import { GyreError } from '../../../base/error.js'
-import { merged } from '../../../base/merged.js'
 import { TransientMap } from '../../../base/transient-map.js'
 import { DONE, type Outcome, isRetry } from '../../calls/call.js'
 import { backgroundDelayMs } from '../../calls/retry-delays.js'
@@ -173,7 +172,7 @@ export class RunTable {
     const { limit } = calls
     const isOverdue = call.isOverdue || calls.hasDelayed
     const outcome = await owners.request(
-      merged(call, { type: 'call', key, run: id, isOverdue, writes: run.writes }),
+      { ...call, type: 'call', key, run: id, isOverdue, writes: run.writes },
       limit,
       (writes) => (run.writes = Math.max(run.writes, writes)),
     )
