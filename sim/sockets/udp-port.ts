@@ -73,6 +73,7 @@ export class UdpPort {
     })
   }
 
+  // oxlint-disable-next-line no-unused-private-class-members -- the sending port calls it
   private accepts({ address, port }: TcpAddress): boolean {
     return this.peer === undefined || (this.peer.address === address && this.peer.port === port)
   }

@@ -7,6 +7,7 @@ const monitors = new WeakMap<object, LateChangeMonitor>()
 
 /** Fails a simulation in which an entity changes its state after its method has returned. */
 export class LateChangeMonitor {
+  // oxlint-disable-next-line no-unused-private-class-members -- `attach` reads it
   private readonly fail: (error: unknown) => void
   /** The checks of the entity types that are open in running processes. */
   private readonly checks = new Set<Check>()

@@ -138,6 +138,7 @@ class Deployment {
     if (!this.plan.balance) this.checkPlacement(new Set(), 'after the deploy')
   }
 
+  // oxlint-disable-next-line no-unused-private-class-members -- the style of the plan selects it
   private async rollout(): Promise<void> {
     for (let old = this.pick(1); old !== undefined; old = this.pick(1)) {
       await this.restart(old, 2)
@@ -145,6 +146,7 @@ class Deployment {
     }
   }
 
+  // oxlint-disable-next-line no-unused-private-class-members -- the style of the plan selects it
   private async surge(): Promise<void> {
     for (let old = this.pick(1); old !== undefined; old = this.pick(1)) {
       await this.start(this.nextNode++, 2)
@@ -155,6 +157,7 @@ class Deployment {
     }
   }
 
+  // oxlint-disable-next-line no-unused-private-class-members -- the style of the plan selects it
   private async canary(): Promise<void> {
     await this.restart(1, 2)
     await this.restart(2, 1)

@@ -17,7 +17,7 @@ export class RequestTimeouts {
   /** Returns the timeout that the program has given, or else the lengthened default. */
   timeoutOf(setting: string, givenMs: number | undefined, defaultMs: number): number {
     if (givenMs === undefined) return defaultMs + this.extraMs
-    this.hasWarned ||= this.warnIfTooShort(setting, givenMs)
+    if (!this.hasWarned) this.hasWarned = this.warnIfTooShort(setting, givenMs)
     return givenMs
   }
 
