@@ -1,4 +1,5 @@
 import { AsyncResource } from 'node:async_hooks'
+import type { Utf8Stream } from 'node:fs'
 import type { AnyFunction, Callback } from '../context/global-replacements.js'
 import { currentContext, type ProcessContext } from '../context/process-context.js'
 import { guarded } from '../context/stray-errors.js'
@@ -11,7 +12,7 @@ import { guarded } from '../context/stray-errors.js'
  * polls in a `setImmediate` loop.
  */
 export const IMMEDIATE_MS = 0.01
-const MAX_DELAY_MS = 2 ** 31 - 1
+export const MAX_DELAY_MS: number = 2 ** 31 - 1
 /** The numbers of virtual timers start here, far above those of real timers. */
 const FIRST_TIMER_ID = 2 ** 40
 
@@ -173,8 +174,11 @@ export function virtualSleep(real: AnyFunction, fixedMs?: number): AnyFunction {
 }
 
 /** Creates the same `AbortError` that Node.js uses for an aborted timer. */
-function abortError(signal: AbortSignal | undefined): Error {
-  const error = new Error('The operation was aborted', { cause: signal?.reason })
+export function abortError(
+  signal: { readonly reason?: unknown } | undefined,
+  message = 'The operation was aborted',
+): Error {
+  const error = new Error(message, signal?.reason === undefined ? {} : { cause: signal.reason })
   return Object.assign(error, { name: 'AbortError', code: 'ABORT_ERR' })
 }
 
@@ -215,6 +219,24 @@ async function* beats(
     timer.close()
     signal?.removeEventListener('abort', abort)
   }
+}
+
+/** Returns a replacement for `fs.Utf8Stream`, whose option `periodicFlush` starts an internal timer. */
+export function virtualUtf8Stream(real: typeof Utf8Stream): typeof Utf8Stream {
+  return new Proxy(real, {
+    construct(_, [options], target) {
+      const context = currentContext()
+      const periodMs = options?.periodicFlush
+      if (context === undefined || !(Number.isInteger(periodMs) && periodMs > 0))
+        return Reflect.construct(real, [options], target)
+      const stream = Reflect.construct(real, [{ ...options, periodicFlush: 0 }], target)
+      // A destroyed stream passes an error to the callback instead of throwing it.
+      const flush = (): void => stream.flush(() => {})
+      const timer = new VirtualTimer(context, 'interval', delayOf(periodMs), flush).unref()
+      stream.once('close', () => timer.close())
+      return Object.defineProperty(stream, 'periodicFlush', { value: periodMs })
+    },
+  })
 }
 
 export function virtualAbortTimeout(real: typeof AbortSignal.timeout): typeof AbortSignal.timeout {
