@@ -1,8 +1,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { symlinkSync } from 'node:fs'
 import { createServer } from 'node:http'
-import { dirname, join, resolve } from 'node:path'
+import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import t, { type Test } from 'tap'
 import { newKey } from '../../lib/index.js'
@@ -98,11 +97,6 @@ for (const block of blocks.filter(({ needsSockets }) => needsSockets)) {
     const file = folder(t, { ...block, code }, `await finish(${opened}, ${store})`)
     const reader = pathToFileURL('test/docs/reader.js').href
     const env = { GYRE_KEY: newKey(), ...database, ...(listens && { SERVICE_PORT: port }) }
-    if (code.includes('better-sqlite3'))
-      symlinkSync(
-        resolve('node_modules/better-sqlite3'),
-        join(dirname(file), 'node_modules/better-sqlite3'),
-      )
     const [exit, printed] = await run(t, file, { env, flags: [`--import=${reader}`] })
     t.equal(exit, 0, printed)
   })
