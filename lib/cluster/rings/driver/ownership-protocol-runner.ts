@@ -241,6 +241,7 @@ export class OwnershipProtocolRunner implements OwnershipHost {
       ringMembers,
       runtime,
       batchMs,
+      hasSyncedClaims: () => this.ownership.hasSyncedClaims,
       pinsFor: (members) => this.pinsFor(members),
       restrictionsFor: (members) => this.restrictionsFor(members),
       followed: (moves, hasNewMembers) => this.onPlacementUpdated(moves, hasNewMembers),

@@ -234,6 +234,7 @@ t.test('the placement of a large ring is computed in several steps', async (t) =
       restrictionsFor: () => undefined,
       followed: () => void followed++,
       batchMs: 0,
+      hasSyncedClaims: () => true,
     })
     following.stop()
     following.follow([{ id: 'a', state: 'alive', part: 'in' }])
