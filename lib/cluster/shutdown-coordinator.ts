@@ -167,6 +167,7 @@ export class ShutdownCoordinator {
     const endsAt = runtime.now() + rings.shutdownLimits.leaveMs()
     // Continue leaving even if the handoff fails.
     await rings.leaveAll().catch((error: unknown) => notifier.fault(error))
+    joiner.departedSeeds.stop()
     if (this.ownRequests.isAwaited) await this.finishOwnRequests(endsAt)
     joiner.deregister()
     // A request may yet be redirected to a member that has joined during the handoff.

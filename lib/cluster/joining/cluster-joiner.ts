@@ -90,13 +90,14 @@ export class ClusterJoiner {
   remoteSeed: Endpoint | undefined
   /** When this member last started to search for peers. Infinity if it has never been alone. */
   aloneSince: number = Infinity
+  /** `stop` spares this watcher, because a leaving member still owns slots. */
+  readonly departedSeeds: DepartedSeedWatcher
   private readonly deps: ClusterJoinerDeps
   private readonly backoff = new Backoff(RETRY_DELAY_MS, MAX_RETRY_DELAY_MS)
   /** The outcome of the latest finished sync with each current seed. */
   private readonly contacts = new Map<Endpoint, SyncOutcome>()
   /** The syncs in flight whose seed has accepted the connection. */
   private readonly connected = new Set<{ readonly seed: Endpoint }>()
-  private readonly departedSeeds: DepartedSeedWatcher
   private readonly splits: SplitDetector
   private areSeedsClosed = false
   private lookupsInFlight = 0
@@ -318,7 +319,6 @@ export class ClusterJoiner {
     this.stopped = true
     this.deps.mergeDetector.stop()
     this.cancelRetry()
-    this.departedSeeds.stop()
     this.cancelWatch()
     this.cancelRefresh()
     this.runCleanup(this.stopDiscovery)
@@ -336,6 +336,7 @@ export class ClusterJoiner {
   /** Also cancels the lookups, which `stop` spares so that `joinVia` can finish during a leave. */
   close(): void {
     this.stop()
+    this.departedSeeds.stop()
     this.deregister()
     this.deps.given.lookupControl?.abort()
   }

@@ -27,6 +27,7 @@ interface DepartedSeedWatcherDeps {
  * Contacts the seeds frequently while none of them is a member. A seed that restarts then knows no
  * running member, and would found a second ring unless a member reaches it within its short wait.
  * The first seed is also contacted after its leave, because that member often has no seeds of its own.
+ * A leaving member watches until its handoffs have finished, because it owns slots until then.
  */
 export class DepartedSeedWatcher {
   private readonly deps: DepartedSeedWatcherDeps
