@@ -37,6 +37,8 @@ const QUICK_RETRY_MS = 250
 const MAX_QUICK_RETRIES = 120
 /** The shortest time between two searches that an adapter has requested. */
 const CONTACT_INTERVAL_MS = 2_000
+/** How long `refresh` waits for the seeds, whose hosts may be down. */
+const REFRESH_MS = 250
 
 /** An address that has neither accepted nor refused a connection, or a lookup without a result. */
 interface SilentSeed {
@@ -105,6 +107,7 @@ export class ClusterJoiner {
   private isLookupStale = false
   private quickRetries = 0
   private nextContactAt = -Infinity
+  private refreshing: Promise<unknown> | undefined
   private hasMetRegistry = false
   private hasReportedRenewal = false
   private hasReportedRejection = false
@@ -366,6 +369,20 @@ export class ClusterJoiner {
     if (this.isAlone || now < this.nextContactAt) return
     this.nextContactAt = now + CONTACT_INTERVAL_MS
     void this.tryMissing(SEED_BATCH_SIZE)
+  }
+
+  /**
+   * Syncs with the seeds, which know a new member before gossip has announced it, or are that member.
+   * Returns undefined if this member has no other seed, or knows of no other member.
+   */
+  refresh(): Promise<unknown> | undefined {
+    if (this.refreshing !== undefined) return this.refreshing
+    const { roster, runtime } = this.deps
+    const seeds = this.withoutSelf(this.givenSeeds).slice(0, SEED_BATCH_SIZE)
+    if (seeds.length === 0 || roster.all().length === 1) return undefined
+    const syncs = Promise.allSettled(seeds.map((seed) => this.sync(seed)))
+    this.refreshing = waitAtMost(runtime, REFRESH_MS, syncs)
+    return this.refreshing.finally(() => (this.refreshing = undefined))
   }
 
   private async tryMissing(count: number = 1): Promise<void> {

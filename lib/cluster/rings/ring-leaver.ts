@@ -36,7 +36,7 @@ export interface DepartureDelay {
 
 interface RingLeaverDeps extends Pick<
   RingDeps,
-  'id' | 'leaveMs' | 'notifier' | 'roster' | 'runtime'
+  'id' | 'leaveMs' | 'notifier' | 'refreshMembers' | 'roster' | 'runtime'
 > {
   readonly opened: ReadonlyMap<string, LeavableRing>
   readonly queue: RingWorkQueue
@@ -67,6 +67,8 @@ export class RingLeaver {
   private readonly unannounced: string[] = []
   /** The leaving rings whose slots or hooks may still be running the user's code. */
   private readonly draining = new Set<LeavableRing>()
+  /** For each ring that has lost its last successor, whether the search for another one is in progress. */
+  private readonly searches = new Map<string, boolean>()
   private isLeavingAll = false
   private readonly delays = new Set<DepartureDelay>()
 
@@ -137,6 +139,7 @@ export class RingLeaver {
     await queue.call(() => {
       ring.end(false)
       remove(name, ring)
+      this.searches.delete(name)
       if (!this.isLeavingAll) announce([name])
     })
   }
@@ -167,9 +170,24 @@ export class RingLeaver {
     return mayBeUsed && this.hasSuccessors(name)
   }
 
+  /**
+   * Returns whether a ring may have a successor. Without one, a leave shuts down its slots and closes the
+   * ring, which cannot be undone. A new member is ready before gossip has announced it, so its predecessor's
+   * leave can be known first. This member therefore syncs with its seeds before it gives up.
+   */
   private hasSuccessors(name: string): boolean {
-    const { roster, isClosed } = this.deps
-    return !isClosed() && otherParticipants(roster, name).some((other) => !other.leaving)
+    const { roster, isClosed, refreshMembers } = this.deps
+    const { searches } = this
+    if (isClosed()) return false
+    if (otherParticipants(roster, name).some((other) => !other.leaving)) {
+      searches.delete(name)
+      return true
+    }
+    if (!searches.has(name)) {
+      const search = refreshMembers()?.then(() => searches.has(name) && searches.set(name, false))
+      searches.set(name, search !== undefined)
+    }
+    return searches.get(name) === true
   }
 
   private waitWhile(condition: () => boolean, endsAt: number): Promise<unknown> {

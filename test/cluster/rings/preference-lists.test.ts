@@ -13,7 +13,7 @@ t.test(
         return world.node(index).run(() => cluster.ring('jobs', { slots: 4, batchMs: 30_000 }))
       })
       const ids = (): string[] => ring.preferenceListOfSlot(0, 2).map(({ id }) => id)
-      await world.until(() => ids().length === 2, 120_000)
+      await world.until(() => ring.status.settled && ids().length === 2, 120_000)
       world.crash(1)
       await world.until(() => clusters[0].member(clusters[1].id) === undefined, 25_000)
       t.equal(ring.loads().size, 2, 'the placement still includes the member')

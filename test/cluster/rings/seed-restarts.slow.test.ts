@@ -61,6 +61,45 @@ t.test('with batchMs, no member founds a ring before its view shows the peers', 
   })
 })
 
+t.test('with batchMs, members that start together found one ring', async (t) => {
+  for (let seed = 1; seed <= 12; seed++) {
+    await simulate({ nodes: 3, seed }, async (world) => {
+      const service = new TrackedService(world, { seeds: [0, 1, 2], ring: { batchMs: 500 } })
+      await Promise.all([0, 1, 2].map((index) => service.start(index)))
+      await service.settled()
+      t.same(service.damage, NO_DAMAGE, `seed ${seed}`)
+    })
+  }
+})
+
+t.test('a restarted seed rejoins its cluster while its watchers are leaving', async (t) => {
+  await simulate({ nodes: 5 }, async (world) => {
+    const service = new TrackedService(world, { seeds: [0], stopMs: 9_000 })
+    await service.startInTurn(5)
+    await service.stop(0)
+    await world.sleep(10_000)
+    const leaves = [1, 2, 3].map((index) => service.stop(index))
+    await world.sleep(500)
+    await service.start(0)
+    await Promise.all(leaves)
+    await service.settled()
+    t.same(service.damage, NO_DAMAGE)
+  })
+})
+
+t.test('the last member hands off to a seed that has only just restarted', async (t) => {
+  await simulate({ nodes: 2 }, async (world) => {
+    const service = new TrackedService(world, { seeds: [0] })
+    await service.startInTurn(2)
+    await service.stop(0)
+    await service.start(0)
+    t.equal(service.members[1].cluster.members.length, 1, 'the seed has not been found yet')
+    await service.stop(1)
+    await service.settled()
+    t.same(service.damage, NO_DAMAGE)
+  })
+})
+
 t.test('only three members watch a departed seed, and only until it returns', async (t) => {
   await simulate({ nodes: 7 }, async (world) => {
     const service = new TrackedService(world)
