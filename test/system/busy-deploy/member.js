@@ -34,11 +34,11 @@ ring.each(async ({ signal }) => {
 })
 const prices = cacheOnRing(cluster.ring('prices'), { load: () => sleep(5, 1) })
 
-/** `POST /KEY/MS` works for that time and then counts an item, and `GET /KEY` returns the count. */
+/** A request for `/KEY/MS` works for that time, counts an item unless it is a GET, and returns the count. */
 async function handle({ method, url }, { slot, signal }) {
   const [, key, ms] = url.split('/')
-  if (method === 'POST') {
-    await sleep(Number(ms), undefined, { signal })
+  if (ms !== undefined) await sleep(Number(ms), undefined, { signal })
+  if (method !== 'GET') {
     const price = await prices.get(randomUUID())
     carts.get(slot)[key] = (carts.get(slot)[key] ?? 0) + price
   }
@@ -52,14 +52,18 @@ const SERVERS = {
     return createServer(httpOnRing(ring, { keyOf, timeoutMs }, respond))
   },
   route() {
-    const route = ring.route('cart')
-    route.handle(({ body, own }) => handle(body, own))
-    return createServer(({ method, url }, response) =>
-      route.forward(keyOf({ url }), { method, url }, { timeoutMs: callMs }).then(
-        (count) => response.end(count),
-        ({ message }) => response.writeHead(500).end(message),
-      ),
-    )
+    for (const method of ['GET', 'POST', 'PUT'])
+      ring.route(method).handle(({ body, own }) => handle(body, own))
+    return createServer(({ method, url, headers }, response) => {
+      const options = { timeoutMs: Number(headers['timeout-ms']) || callMs }
+      ring
+        .route(method)
+        .forward(keyOf({ url }), { method, url }, options)
+        .then(
+          (count) => response.end(count),
+          ({ message }) => response.writeHead(500).end(message),
+        )
+    })
   },
   http2() {
     const respond = async ({ method, url }, own) =>

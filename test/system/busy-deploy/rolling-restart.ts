@@ -18,6 +18,16 @@ async function callHttp2(url, method) {
   return new Response(body, { status: headers[':status'] })
 }
 
+/** Starts a process, and resolves with its addresses once it listens. */
+export async function startMember(t, settings, onFault) {
+  const args = [JSON.stringify(settings)]
+  const child = fork('test/system/busy-deploy/member.js', args, { execArgv: [] })
+  t.teardown(() => child.kill('SIGKILL'))
+  child.on('message', ({ fault }) => fault && onFault(fault))
+  const [address] = await once(child, 'message')
+  return { child, ...address }
+}
+
 /**
  * Restarts three real processes in turn, while slow handlers keep their slots busy. `builds` has the
  * folders of the first and the later processes. The process manager kills a member after `graceMs`.
@@ -31,12 +41,8 @@ export async function checkRollingRestart(t, service): Promise<void> {
   const acknowledged = Array(KEYS).fill(0)
   const start = async (build) => {
     const seeds = members.map(({ endpoint }) => endpoint)
-    const args = [JSON.stringify({ ...settings, build, layer, keys, seeds })]
-    const child = fork('test/system/busy-deploy/member.js', args, { execArgv: [] })
-    t.teardown(() => child.kill('SIGKILL'))
-    child.on('message', ({ fault }) => fault && problems.push(fault))
-    const [address] = await once(child, 'message')
-    members.push({ child, ...address })
+    const options = { ...settings, build, layer, keys, seeds }
+    members.push(await startMember(t, options, (fault) => problems.push(fault)))
   }
   const call = (path, method = 'GET') => {
     const url = `http://127.0.0.1:${members[requests.length % members.length].port}/${path}`
