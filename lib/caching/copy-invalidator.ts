@@ -1,12 +1,26 @@
+import { Backoff } from '../base/backoff.js'
 import type { GyreError } from '../base/error.js'
 import { hash32String } from '../base/hash.js'
 import type { CacheClock } from './loading-cache.js'
 
 /** Keys that share a bucket cause a needless request, but never a stale read. */
 const BUCKETS = 1_024
+/** The first and the longest delay between two checks of whether an unreachable holder has exited. */
+const [MIN_CHECK_MS, MAX_CHECK_MS] = [20, 500]
 
-/** The members that may hold a copy of a key, each with the longest time for which its copy is still valid. */
-type Holders = readonly (readonly [member: string, leftMs: number])[]
+/**
+ * A member that may hold a copy of a key, with the longest time for which its copy is still valid. The
+ * instance id is missing if the owner runs 0.9.0, or does not know that id.
+ */
+type Holder = readonly [member: string, leftMs: number, instance?: string | null | undefined]
+
+/** The times at which a member's copies expire, by the bucket of their keys. */
+interface Reader {
+  /** The process that has read last. */
+  instance: string | undefined
+  lastAt: number
+  readonly byBucket: Float64Array
+}
 
 /** The keys whose copies one holder must drop, and the time at which all of those copies have expired. */
 interface Batch {
@@ -17,6 +31,7 @@ interface Batch {
 
 interface Member {
   readonly id: string
+  readonly instance?: string | undefined
 }
 
 /** The part of `RingPeers` that the invalidation uses. */
@@ -24,7 +39,9 @@ interface Peers {
   readonly clock: CacheClock & { soon(callback: () => void): void }
   readonly self: Member
   readonly members: readonly Member[]
+  live(id: string): Member | undefined
   hasLeft(id: string): boolean
+  processState(id: string, instance: string): string
   handle(topic: string, handler: (body: Uint8Array) => void): () => void
   request(
     id: string,
@@ -43,11 +60,11 @@ export class CopyInvalidator {
   private readonly peers: Peers
   private readonly copyMs: number
   private readonly topic: string
-  /** For each recent reader, the time at which its copies expire, by the bucket of their keys. */
-  private readonly readers = new Map<string, { lastAt: number; readonly byBucket: Float64Array }>()
+  /** The recent readers, by member id. */
+  private readonly readers = new Map<string, Reader>()
   /** Until this time, any member may hold a copy that it has received from a former owner. */
   private unknownUntil = 0
-  /** The batches that have not been sent yet, by holder. */
+  /** The batches that have not been sent yet, by the member id and instance id of their holder. */
   private readonly batches = new Map<string, Batch>()
 
   constructor(peers: Peers, cache: string, copyMs: number) {
@@ -77,8 +94,10 @@ export class CopyInvalidator {
     let reader = this.readers.get(member)
     if (reader === undefined) {
       for (const [id, { lastAt }] of this.readers) if (lastAt <= now) this.readers.delete(id)
-      this.readers.set(member, (reader = { lastAt: 0, byBucket: new Float64Array(BUCKETS) }))
+      reader = { instance: undefined, lastAt: 0, byBucket: new Float64Array(BUCKETS) }
+      this.readers.set(member, reader)
     }
+    reader.instance = this.peers.live(member)?.instance
     reader.lastAt = reader.byBucket[bucketOf(key)] = now + this.copyMs
   }
 
@@ -86,24 +105,29 @@ export class CopyInvalidator {
   holdersOf(key: string): Uint8Array {
     const { peers, unknownUntil } = this
     const [now, bucket] = [peers.clock.now(), bucketOf(key)]
-    const leftMs = new Map<string, number>()
-    if (unknownUntil > now) for (const { id } of peers.members) leftMs.set(id, unknownUntil - now)
-    for (const [id, { byBucket }] of this.readers) {
-      const expiresAt = Math.max(byBucket[bucket], unknownUntil)
-      // A member that has joined after a reader's leave would otherwise wait for that reader.
-      if (expiresAt > now && !peers.hasLeft(id)) leftMs.set(id, expiresAt - now)
+    const holders = new Map<string, Holder>()
+    for (const { id, instance } of unknownUntil > now ? peers.members : [])
+      holders.set(id, [id, unknownUntil - now, instance])
+    for (const [id, reader] of this.readers) {
+      const expiresAt = Math.max(reader.byBucket[bucket], unknownUntil)
+      // A restarted process can read before this member has learnt of the restart.
+      const instance = peers.live(id)?.instance ?? reader.instance
+      // A member that has joined after a reader's end would otherwise wait for that reader.
+      if (expiresAt > now && !this.hasEnded(id, instance))
+        holders.set(id, [id, expiresAt - now, instance])
     }
-    leftMs.delete(peers.self.id)
-    return Buffer.from(JSON.stringify([...leftMs]))
+    holders.delete(peers.self.id)
+    return Buffer.from(JSON.stringify([...holders.values()]))
   }
 
-  /** Resolves once each holder in the owner's response has dropped its copy, or the copy has expired. */
+  /** Resolves once each holder in the owner's response has dropped its copy or exited, or the copy has expired. */
   async invalidate(key: string, response: Uint8Array): Promise<void> {
     const { clock, self } = this.peers
-    const listed = JSON.parse(Buffer.from(response).toString()) as Holders
+    const listed = JSON.parse(Buffer.from(response).toString()) as Holder[]
     const holders = listed.filter(([id]) => id !== self.id)
-    const drops = holders.map(([id, leftMs]) => {
-      const batch = this.batches.get(id) ?? this.openBatch(id)
+    const drops = holders.map(([id, leftMs, instance]) => {
+      const name = `${id} ${instance}`
+      const batch = this.batches.get(name) ?? this.openBatch(name, id, instance ?? undefined)
       batch.keys.push(key)
       batch.expiresAt = Math.max(batch.expiresAt, clock.now() + leftMs)
       return batch.dropped
@@ -115,25 +139,37 @@ export class CopyInvalidator {
    * The deletions of one turn of the event loop share a request. One request for each key could fill
    * the connection, and each rejected request would wait for its copy to expire.
    */
-  private openBatch(id: string): Batch {
+  private openBatch(name: string, id: string, instance: string | undefined): Batch {
     const { peers } = this
     const { clock } = peers
     const send = async (): Promise<void> => {
       await new Promise<void>((resolve) => clock.soon(resolve))
-      this.batches.delete(id)
+      this.batches.delete(name)
       const leftMs = (): number => Math.max(1, Math.ceil(batch.expiresAt - clock.now()))
       try {
         const keys = Buffer.from(JSON.stringify(batch.keys))
         await peers.request(id, this.topic, keys, { timeoutMs: leftMs() })
       } catch (error) {
         // A member without the handler has no cache.
-        if ((error as GyreError).code === 'NO_HANDLER' || peers.hasLeft(id)) return
-        await new Promise<void>((resolve) => clock.after(leftMs(), resolve))
+        if ((error as GyreError).code === 'NO_HANDLER') return
+        // The proof of an exit can arrive after the request has failed.
+        const backoff = new Backoff(MIN_CHECK_MS, MAX_CHECK_MS)
+        while (clock.now() < batch.expiresAt && !this.hasEnded(id, instance)) {
+          const delayMs = Math.min(backoff.next(), leftMs())
+          await new Promise<void>((resolve) => clock.after(delayMs, resolve))
+        }
       }
     }
     const batch: Batch = { keys: [], expiresAt: 0, dropped: send() }
-    this.batches.set(id, batch)
+    this.batches.set(name, batch)
     return batch
+  }
+
+  /** An unreachable process may still read its copies, and so may the successor of a process that has exited. */
+  private hasEnded(id: string, instance: string | undefined): boolean {
+    if (instance === undefined) return this.peers.hasLeft(id)
+    const state = this.peers.processState(id, instance)
+    return state !== 'live' && state !== 'unknown'
   }
 }
 

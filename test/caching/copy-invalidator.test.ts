@@ -116,6 +116,23 @@ t.test('a deletion does not wait for a member that has left', (t) =>
   ),
 )
 
+for (const [what, end, expected] of [
+  ['does not wait for a killed reader', (world) => world.kill(3), (ms) => ms < 1_500],
+  ['waits for a reader whose host is lost', (world) => world.crash(3), (ms) => ms > 19_000],
+]) {
+  t.test(`a deletion ${what}`, (t) =>
+    withCaches(
+      async ({ world, key, other, readAll, change }) => {
+        await Promise.all([key, other].map(readAll))
+        end(world)
+        const [first, later] = [change(key), world.sleep(500).then(() => change(other))]
+        for (const ms of [await first, await later]) t.ok(expected(ms), `${ms} ms`)
+      },
+      { copyMs: 20_000 },
+    ),
+  )
+}
+
 t.test('a new member does not wait for a reader that has left before its arrival', (t) =>
   simulate({ nodes: 3, seed: 1 }, async (world) => {
     const open = async (at, role) => {
