@@ -31,8 +31,8 @@ class Subject {
   #process
   #database
 
-  constructor(build) {
-    this.#process = new AppProcess(build, undefined, MEMBER, FLAGS)
+  constructor(build, flags = []) {
+    this.#process = new AppProcess(build, undefined, MEMBER, [...FLAGS, ...flags])
   }
 
   async start({ warmUp, ...service }, server) {
@@ -92,7 +92,7 @@ async function measureWorkload(subjects, title, load) {
 }
 
 async function measureService(service, builds, server) {
-  const subjects = builds.map((build) => new Subject(build))
+  const subjects = builds.map((build) => new Subject(build, service.flags))
   try {
     await Promise.all(subjects.map((subject) => subject.start(service, server)))
     const results = []

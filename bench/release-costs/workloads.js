@@ -35,7 +35,7 @@ function documents(title, service, load) {
 /**
  * The services that the gate measures. `kind` names an entity class in member.js. A load has `callers`
  * that together make `count` calls, and a round should take about 50 ms. `warmUp` must be long enough
- * for V8 to optimise the code.
+ * for V8 to optimise the code. `flags` are further options of Node.js.
  */
 export const SERVICES = [
   {
@@ -53,11 +53,22 @@ export const SERVICES = [
     group: 'steady',
     kind: 'jobs',
     warmUp: { callers: 63, count: 12_000 },
+    workloads: { 'Empty job': { callers: 63, count: 1_008 } },
+  },
+  {
+    group: 'steady',
+    kind: 'jobs',
+    // This service checks that gyre retains no finished job. V8 starts to pretenure when the young
+    // generation has 8 MB, which is less than the jobs in flight allocate. If the load began at that size,
+    // V8 would allocate the literals of all later jobs in the old generation, whatever gyre retained.
+    flags: ['--min-semi-space-size=32'],
+    warmUp: { callers: 63, count: 12_000 },
     workloads: {
-      // A round must contain several collections of the young generation.
-      'Empty job': {
+      // A round must contain a collection of the young generation.
+      'Empty job, with a grown young generation': {
         callers: 63,
         count: 1_008,
+        costs: [],
         maxValues: { promotedBytes: 1_500 },
       },
     },
