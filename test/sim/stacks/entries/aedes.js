@@ -1,9 +1,9 @@
 import { createServer } from 'node:net'
-import Aedes from 'aedes'
+import { Aedes } from 'aedes'
 import mqtt from 'mqtt'
 import { PEER, PORT, probe } from './kit.js'
 
-createServer(new Aedes().handle).listen(PORT)
+createServer((await Aedes.createBroker()).handle).listen(PORT)
 const client = mqtt.connect(`mqtt://${PEER}`)
 client.on('error', () => {}).on('connect', () => client.subscribe('greetings', { qos: 1 }))
 probe(() => {

@@ -1,15 +1,15 @@
-import core from '@colyseus/core'
+import { Room, Server } from '@colyseus/core'
+import { Client } from '@colyseus/sdk'
 import { WebSocketTransport } from '@colyseus/ws-transport'
-import { Client } from 'colyseus.js'
 import { PEER, PORT, probe } from './kit.js'
 
-class Adder extends core.Room {
+class Adder extends Room {
   onCreate() {
     this.onMessage('add', (client, number) => client.send('sum', number + 1))
   }
 }
 
-const server = new core.Server({ transport: new WebSocketTransport(), greet: false })
+const server = new Server({ transport: new WebSocketTransport(), greet: false })
 server.define('adder', Adder)
 await server.listen(PORT)
 probe(async () => {

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { HocuspocusProvider, HocuspocusProviderWebsocket } from '@hocuspocus/provider'
-import { Hocuspocus } from '@hocuspocus/server'
+import { Server } from '@hocuspocus/server'
 import { WebSocket } from 'ws'
 import { HOST, PEER, PORT, probe } from './kit.js'
 
@@ -9,14 +9,12 @@ function openMap() {
     url: `ws://${PEER}`,
     WebSocketPolyfill: WebSocket,
   })
-  return new HocuspocusProvider({
-    name: 'notes',
-    broadcast: false,
-    websocketProvider,
-  }).document.getMap()
+  const provider = new HocuspocusProvider({ name: 'notes', websocketProvider })
+  provider.attach()
+  return provider.document.getMap()
 }
 
-await new Hocuspocus({ port: PORT, address: HOST }).listen()
+await new Server({ port: PORT, address: HOST }).listen()
 let maps
 let edits = 0
 probe(async () => {

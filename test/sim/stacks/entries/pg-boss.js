@@ -1,10 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-// oxlint-disable-next-line import/default -- the linter finds the newer version of the benchmarks
-import Boss from 'pg-boss'
+import { PgBoss } from 'pg-boss'
 import { INDEX, probe } from './kit.js'
 
 await sleep(INDEX * 1_500)
-const boss = new Boss(process.env.DATABASE_URL)
+const boss = new PgBoss(process.env.DATABASE_URL)
 boss.on('error', (error) => console.log(error.message))
 await boss.start()
 await boss.createQueue('sums')
