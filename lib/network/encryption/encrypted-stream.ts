@@ -12,6 +12,9 @@ type Consume = Parameters<Stream['receive']>[1]
  */
 const TLS_MARK = Buffer.of(0xa0, 0x06, 0x01)
 
+/** The server's limit for a TLS handshake. It is long, because the client's event loop may be blocked. */
+const ACCEPT_TIMEOUT_MS = 30_000
+
 /**
  * The step of the negotiation of TLS. A connection without an offer is always `settled`.
  *
@@ -114,7 +117,7 @@ export class EncryptedStream implements Stream {
     if (negotiation === 'settled' || negotiation === 'deciding')
       return this.sendFrame(message, isLast)
     this.sendFrame(Buffer.concat([TLS_MARK, message]), true)
-    if (negotiation === 'accepting') void this.startTls(false)
+    if (negotiation === 'accepting') void this.startTls(false, ACCEPT_TIMEOUT_MS)
   }
 
   private sendFrame(message: Uint8Array, isLast: boolean | undefined): void {
@@ -156,7 +159,7 @@ export class EncryptedStream implements Stream {
     return message
   }
 
-  private async startTls(isClient: boolean, timeoutMs: number = Infinity): Promise<boolean> {
+  private async startTls(isClient: boolean, timeoutMs: number): Promise<boolean> {
     const onInvalid = (): void => this.deps.onDropped('key')
     const options = { psk: this.cipher.tlsKey(), isClient, timeoutMs, onInvalid }
     return (await this.inner.useTls?.(options)) === true
