@@ -3,14 +3,10 @@ import type { Observer } from '../../world/observer.js'
 import type { WorldOptions } from '../../world/world-options.js'
 import { World } from '../../world/world.js'
 
-/** Creates a simulated cluster, and records when each member is suspected and declared faulty. */
+/** Creates a simulated cluster, and records when each member is declared faulty. */
 export class DetectionRecorder implements Observer {
   readonly world: World
-  /**
-   * For each member, the times in milliseconds at which other members marked it as suspect. The
-   * `faulty` map holds the times at which they marked it as faulty.
-   */
-  private readonly suspects = new Map<number, number[]>()
+  /** For each member, the times in milliseconds at which other members marked it as faulty. */
   private readonly faulty = new Map<number, number[]>()
   /**
    * How often a healthy member was declared faulty. `falseDeathsSeenByHealthy` counts only the
@@ -30,7 +26,6 @@ export class DetectionRecorder implements Observer {
 
   changed(observer: number, subject: number, from: core.Standing, to: core.Standing): void {
     if (observer === subject || from === to) return
-    if (to === core.SUSPECT) recordTime(this.suspects, subject, this.world.time)
     if (to !== core.FAULTY) return
     recordTime(this.faulty, subject, this.world.time)
     const gone = this.world.truth.up[subject] === 0 || this.anomalous.has(subject)
@@ -41,18 +36,10 @@ export class DetectionRecorder implements Observer {
 
   /** Discards the recorded times for a member that is about to restart. */
   forget(subject: number): void {
-    this.suspects.delete(subject)
     this.faulty.delete(subject)
   }
 
-  /**
-   * Returns the seconds from `sinceMs` until the member was first suspected, or NaN if it never
-   * was.
-   */
-  firstSuspect(subject: number, sinceMs: number): number {
-    return (Number(this.suspects.get(subject)?.[0]) - sinceMs) / 1_000
-  }
-
+  /** Returns the seconds from `sinceMs` until the member was first declared faulty, or NaN if it never was. */
   firstFaulty(subject: number, sinceMs: number): number {
     return (Number(this.faulty.get(subject)?.[0]) - sinceMs) / 1_000
   }
@@ -64,12 +51,6 @@ export class DetectionRecorder implements Observer {
   fullyFaulty(subject: number, sinceMs: number, observers: number): number {
     const times = this.faulty.get(subject) ?? []
     return times.length < observers ? NaN : (Math.max(...times) - sinceMs) / 1_000
-  }
-
-  /** Returns the sum of a counter over all running nodes. */
-  total(counter: keyof core.Counters): number {
-    const { world } = this
-    return world.running().reduce((sum, index) => sum + world.engine(index).counters[counter], 0)
   }
 }
 
