@@ -55,8 +55,6 @@ export interface ImportResult {
 }
 
 const CHUNK_BYTES = 256 * 1_024
-const MAY_BE_INCOMPLETE =
-  'the file could omit entities, because gyre cannot detect a restart or a failover of Redis; add +info to the ACL of the Redis user, and let any custom store pass on all fields of the requests and pages of keys()'
 
 /**
  * Writes all entities of a type to a file. The file appears only once it is complete and durable.
@@ -144,8 +142,6 @@ async function writeBackup(
       signal?.throwIfAborted()
       return source.read(request)
     })
-    // An owner with gyre 0.8.0 reports this doubt instead of failing.
-    if (page.continuity === 'unknown') throw new Error(MAY_BE_INCOMPLETE)
     const paged = new Set(page.entities.filter(({ data }) => namedPagesOf(data).length > 0))
     const others = page.entities.filter((entity) => !paged.has(entity))
     await append(others.map((entity) => encoder.entity(entity)).join(''))
