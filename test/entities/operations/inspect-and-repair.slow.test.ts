@@ -380,7 +380,7 @@ t.test('a member without handlers is named, or is skipped as a relay', async (t)
     await logs.ring.settled()
     await sleep(2_000)
     const key = keyOn({ ring: old.ring('logs') } as never)
-    const unserved = { code: 'NO_HANDLER', message: /"node-0" .* is starting, is shutting down/ }
+    const unserved = { code: 'NO_HANDLER', message: /"node-0" .* is starting or is shutting down/ }
     await t.rejects(logs.inspect(key), unserved)
     await t.rejects(logs.repair(key, { action: 'delete' }), {
       ...unserved,
