@@ -4,7 +4,7 @@
 //     Step of the drain             Condition                       Aborted signals
 //     announcement                  always                          `moving`, and the workers' `signal`
 //     announcement                  a worker                        that of `acquire` and `invalidate`
-//     before the hooks              a run that continues            all
+//     before the hooks              a run that continues            all but that of the hooks
 //     before the hooks              a worker                        that of the finished runs
 //     after a cancelled handoff     the ring has workers            all of the previous period
 import type { Reason } from '../../../rings/ownership/index.js'
@@ -34,7 +34,7 @@ export class AbortRules {
 
   /** The hooks may await the background work of finished runs. */
   abortBeforeHooks(own: OwnedSlot): void {
-    if (own.gate.hasActiveRuns) own.abort('moved')
+    if (own.gate.hasActiveRuns) own.abortAllButHooks('moved')
     else if (own.hadWorker) own.abortCurrentContext(own.moving.reason as Reason)
   }
 
