@@ -94,6 +94,7 @@ export function listenerOf(
     upstream,
     unowned,
     relayed: new RelayedSockets(ring),
+    paces: new Map(),
     started: new StartedRequests(),
     load: ring.addHandlerLoad('the HTTP handler'),
   }

@@ -1,6 +1,7 @@
 import { GyreError } from '../../../base/error.js'
 import { type NamesOf, checkOptionNames } from '../../../base/option-validation.js'
 import type { OwnershipProtocol } from '../../../rings/ownership/index.js'
+import { hashKey } from '../../../rings/placement/index.js'
 import {
   type Abortable,
   type Extendable,
@@ -14,6 +15,7 @@ import type { SlotContext } from './owned-slot.js'
 import type { OwnedSlotTable } from './owned-slot-table.js'
 import type { RingDeps } from './ring-deps.js'
 import { SlotWaitQueues } from './slot-wait-queues.js'
+import { type Work, precede } from './work.js'
 
 /** Options of `ClusterRing.run` and `ClusterRing.runSlot`. */
 export interface RunOptions {
@@ -61,8 +63,6 @@ const MAX_ARRIVAL_WAIT_MS = 1_000
 interface Limits extends RunOptions {
   readonly extendable?: Extendable | undefined
 }
-
-type Work<T> = (own: SlotContext) => T | Promise<T>
 
 /**
  * The kind of work. A `run` is an ordinary call of `ring.run`, and a `leaf` is a run that starts no
@@ -222,10 +222,7 @@ export class SlotTaskExecutor {
     const { name: ring, notifier, runtime } = this.deps
     const deps = { notifier, runtime, ring, slot, lock, kind, timeoutMs, signal, extendable }
     const limit = new TaskDeadline(deps)
-    const begun = (own: SlotContext): T | Promise<T> => {
-      limit.hasStarted = true
-      return work(own)
-    }
+    const begun = precede(work, () => (limit.hasStarted = true))
     this.limits.add(limit)
     const outcome = signal?.aborted ? limit.expired : this.submit(slot, begun, limit, kind, lock)
     return limit.wait(outcome).finally(() => this.limits.delete(limit))
@@ -248,11 +245,7 @@ export class SlotTaskExecutor {
       // The caller may have aborted after the lock was granted but before this callback ran.
       if (caller && (caller.isAborted ?? caller.signal.aborted))
         throw abortedError(`slot ${slot}`, caller.signal)
-      const identified = (own: SlotContext): T | Promise<T> => {
-        identify()
-        return work(own)
-      }
-      return this.begin(slot, identified, caller, kind, lock)
+      return this.begin(slot, precede(work, identify), caller, kind, lock)
     })
   }
 
@@ -270,7 +263,8 @@ export class SlotTaskExecutor {
   ): Promise<T> {
     const waiting = this.queues.lengthOf(slot)
     if (waiting > 0 && !this.mustWait(slot, kind)) this.queues.flush(slot)
-    const outcome = this.attempt(slot, work, caller, kind)
+    const mayPass = waiting === 0 || !this.queues.hasLane(slot, laneOf(work))
+    const outcome = this.attempt(slot, work, caller, kind, mayPass)
     if (outcome !== undefined) return outcome
     if (kind === 'request' && waiting >= MAX_WAITING_PER_SLOT) {
       const why = `${waiting} requests are waiting for the handoff to finish`
@@ -287,11 +281,19 @@ export class SlotTaskExecutor {
     kind: Kind,
     lock: LockRequest | undefined,
   ): Promise<T> {
-    const held = (ms: number): void => {
-      lock?.locks.noteHeld(lock, ms)
-      if (caller?.noteHeld?.(ms) === false) this.deps.owned.get(slot)?.gate.relieve()
-    }
-    return this.queues.add(slot, () => this.attempt(slot, work, caller, kind), caller, held)
+    const gate = (): SlotAdmissionGate | undefined => this.deps.owned.get(slot)?.gate
+    return this.queues.add(slot, {
+      caller,
+      lane: laneOf(work),
+      attempt: (mayPass) => this.attempt(slot, work, caller, kind, mayPass),
+      mayBeQuick: () =>
+        gate()?.letsPass(work.pace ? (work.pace.longestMs ?? 0) : Infinity) === true,
+      noteHeld: (ms) => {
+        lock?.locks.noteHeld(lock, ms)
+        return caller?.noteHeld?.(ms) ?? true
+      },
+      relieve: () => gate()?.relieve(),
+    })
   }
 
   private mustWait(slot: number, kind: Kind): boolean {
@@ -308,8 +310,11 @@ export class SlotTaskExecutor {
     work: Work<T>,
     caller: Abortable | undefined,
     kind: Kind,
+    mayPass: boolean,
   ): Promise<T> | undefined {
-    if (this.mustWait(slot, kind)) return void this.watch(slot)
+    const needsMs = (mayPass ? work.pace?.longestMs : undefined) ?? Infinity
+    if (this.mustWait(slot, kind) && !this.deps.owned.get(slot)?.gate.letsPass(needsMs))
+      return void this.watch(slot)
     return Promise.resolve(this.start(slot, work, caller, kind))
   }
 
@@ -333,7 +338,7 @@ export class SlotTaskExecutor {
     if (gate === undefined) return this.limitArrivalWait(slot)
     if (this.watched.has(gate)) return
     this.watched.add(gate)
-    void gate.change().then(() => {
+    void gate.admissionChange().then(() => {
       this.watched.delete(gate)
       return this.queues.flush(slot)
     })
@@ -380,6 +385,11 @@ export class SlotTaskExecutor {
   }
 }
 
+/** A collision of two hashes is harmless, because it only makes a request wait. */
+function laneOf({ order }: Work<unknown>): string | undefined {
+  return order && `${hashKey(order.key)} ${order.from}`
+}
+
 interface TaskDeadlineDeps
   extends
     Pick<RingDeps, 'runtime' | 'notifier'>,
@@ -397,6 +407,8 @@ interface TaskDeadlineDeps
 class TaskDeadline implements Abortable {
   /** Whether the user's work has started. */
   hasStarted = false
+  /** The end of the timeout, without the time in holds. */
+  readonly endsAt: number | undefined
   private readonly control = new LazyAbortSignal()
   /** Rejects when the timeout expires, the caller aborts, or the ring closes. */
   readonly expired: Promise<never>
@@ -409,6 +421,7 @@ class TaskDeadline implements Abortable {
   constructor(deps: TaskDeadlineDeps) {
     const { runtime, notifier, ring, slot, kind, timeoutMs = Infinity, signal } = deps
     this.deps = deps
+    this.endsAt = timeoutMs < Infinity ? runtime.now() + timeoutMs : undefined
     this.expired = new Promise((_, reject) => (this.giveUp = reject))
     // Prevent an unhandled rejection of `expired` in case `wait` is never called.
     this.expired.catch(() => {})

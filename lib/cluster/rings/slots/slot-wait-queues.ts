@@ -4,11 +4,30 @@ import type { Abortable } from '../../../runtime/index.js'
 import { abortedError } from '../../messages/message.js'
 import type { RingDeps } from './ring-deps.js'
 
-/**
- * Tries to start a piece of work. Returns a promise for the outcome if the work was started or
- * rejected, and undefined if the work must keep waiting.
- */
-type Attempt<T> = () => Promise<T> | undefined
+/** Work that waits for its slot. */
+interface WaitingWork<T> {
+  readonly caller: Abortable | undefined
+  /** Work never passes a hold before the earlier work of its lane. */
+  readonly lane: string | undefined
+  /**
+   * Tries to start the work. Returns a promise for the outcome if the work was started or rejected, and
+   * undefined if the work must keep waiting.
+   */
+  attempt(mayPass: boolean): Promise<T> | undefined
+  /** Whether the work might pass the current hold, but waits for its lane or has not been measured yet. */
+  mayBeQuick(): boolean
+  /** Receives the time that the work has waited. Returns false if the caller can wait no longer. */
+  noteHeld(ms: number): boolean
+  /** Asks the handoff to end its hold. */
+  relieve(): void
+}
+
+interface Queue {
+  /** The function that retries each piece of work, oldest first. */
+  readonly retries: Set<() => void>
+  /** The lanes of the work that has had to keep waiting at its latest attempt. */
+  readonly lanes: Set<string | undefined>
+}
 
 /** The interval at which the time in a hold is reported. It is far below every default timeout. */
 const REPORT_MS = 500
@@ -19,10 +38,10 @@ type SlotWaitQueuesDeps = Pick<RingDeps, 'leaveMs' | 'runtime'>
 
 /**
  * Queues work while its slot is blocked by a handoff. The work for each slot starts in arrival
- * order.
+ * order, unless it passes a hold.
  */
 export class SlotWaitQueues {
-  private readonly queues = new Map<number, Set<() => void>>()
+  private readonly queues = new Map<number, Queue>()
   private isFlushing = false
   private readonly deps: SlotWaitQueuesDeps
 
@@ -36,71 +55,83 @@ export class SlotWaitQueues {
 
   /** Returns how many runs wait for a slot. */
   lengthOf(slot: number): number {
-    return this.queues.size === 0 ? 0 : (this.queues.get(slot)?.size ?? 0)
+    return this.queues.size === 0 ? 0 : (this.queues.get(slot)?.retries.size ?? 0)
   }
 
-  /**
-   * Queues work until a call of `flush` starts or rejects it, or until the caller aborts. `held` receives
-   * the time that the work has waited.
-   */
-  add<T>(
-    slot: number,
-    attempt: Attempt<T>,
-    caller: Abortable | undefined,
-    held: (ms: number) => void,
-  ): Promise<T> {
-    const signal = caller?.signal
+  /** Returns whether work of this lane may be waiting for a slot. */
+  hasLane(slot: number, lane: string | undefined): boolean {
+    return lane !== undefined && this.queues.get(slot)?.lanes.has(lane) === true
+  }
+
+  /** Queues work until a call of `flush` starts or rejects it, or until the caller aborts. */
+  add<T>(slot: number, work: WaitingWork<T>): Promise<T> {
+    const signal = work.caller?.signal
     return new Promise((resolve, reject) => {
-      const queue = this.queues.get(slot) ?? new Set()
-      const stopReporting = caller && this.reportWait(caller, held)
+      const queue = this.queues.get(slot) ?? { retries: new Set(), lanes: new Set() }
+      const stopReporting = this.reportWait(work)
       const leave = (): void => {
-        stopReporting?.()
+        stopReporting()
         DEV: invariant(
-          this.queues.get(slot) === queue && queue.has(retry),
+          this.queues.get(slot) === queue && queue.retries.has(retry),
           'waiting work to leave its queue once',
         )
-        queue.delete(retry)
-        if (queue.size === 0) this.queues.delete(slot)
+        queue.retries.delete(retry)
+        if (queue.retries.size === 0) this.queues.delete(slot)
         signal?.removeEventListener('abort', giveUp)
       }
       const giveUp = (): void => {
         leave()
         reject(abortedError(`slot ${slot}`, signal))
       }
+      const keepWaiting = (): void => {
+        queue.lanes.add(work.lane)
+        signal?.addEventListener('abort', giveUp)
+      }
       // Preserve the async context for the retry, because whether a run may start depends on the
       // runs that it is nested in.
       const retry = AsyncResource.bind(() => {
         // Once the work has started, only its outcome may settle the promise.
         signal?.removeEventListener('abort', giveUp)
-        const outcome = attempt()
-        if (outcome === undefined) return signal?.addEventListener('abort', giveUp)
+        const outcome = work.attempt(!this.hasLane(slot, work.lane))
+        if (outcome === undefined) return keepWaiting()
         leave()
         resolve(outcome)
       })
-      this.queues.set(slot, queue.add(retry))
+      queue.retries.add(retry)
+      this.queues.set(slot, queue)
       if (signal?.aborted) giveUp()
-      else signal?.addEventListener('abort', giveUp)
+      else keepWaiting()
     })
   }
 
   /**
    * Reports a wait in instalments until the returned function is called. The reports end after `leaveMs`,
-   * so that a handoff that is stuck cannot keep its callers waiting forever.
+   * so that a handoff that is stuck cannot keep its callers waiting forever. The time for which quick work
+   * waits behind a long run does not count towards that limit.
    */
-  private reportWait({ signal }: Abortable, held: (ms: number) => void): () => void {
+  private reportWait(work: WaitingWork<unknown>): () => void {
     const { leaveMs, runtime } = this.deps
-    let reportedAt = runtime.now()
-    const endsAt = reportedAt + leaveMs()
+    const { caller } = work
+    if (caller === undefined) return runtime.after(leaveMs(), () => work.relieve())
+    const since = runtime.now()
+    // A caller that has set a long timeout keeps half of it for the work itself.
+    const impatientAt = since + Math.max(leaveMs(), ((caller.endsAt ?? since) - since) / 2)
+    let [reportedAt, endsAt] = [since, since + leaveMs()]
     const report = (): void => {
       const ms = Math.min(endsAt, runtime.now()) - reportedAt
       reportedAt += ms
-      if (ms >= MIN_REPORT_MS && !signal.aborted) held(ms)
+      if (Math.round(ms) >= MIN_REPORT_MS && !caller.signal.aborted && !work.noteHeld(ms))
+        work.relieve()
     }
     const tick = (): void => {
-      if (runtime.now() < endsAt) stopTimer = runtime.after(REPORT_MS, tick)
+      const now = runtime.now()
+      if (now <= endsAt && work.mayBeQuick()) endsAt = now + leaveMs()
+      if (now < Math.max(endsAt, impatientAt)) stopTimer = runtime.after(REPORT_MS, tick)
       report()
+      if (now >= impatientAt) work.relieve()
     }
-    let stopTimer = runtime.after(REPORT_MS, tick)
+    // The first report is early, because it frees the request's place on its connection.
+    let stopTimer = runtime.after(MIN_REPORT_MS, tick)
     return () => {
       stopTimer()
       report()
@@ -114,7 +145,8 @@ export class SlotWaitQueues {
     // flushing the rest of the queue recursively.
     if (queue === undefined || this.isFlushing) return
     this.isFlushing = true
-    for (const retry of queue) retry()
+    queue.lanes.clear()
+    for (const retry of queue.retries) retry()
     this.isFlushing = false
   }
 }
