@@ -2,7 +2,7 @@ import { invariant } from '../../../base/invariant.js'
 
 /** Limits how many tasks run concurrently. Further tasks wait in the order of their arrival. */
 export class Semaphore {
-  private readonly permits: number
+  private permits: number
   private free: number
   private readonly queue: (() => void)[] = []
 
@@ -21,6 +21,13 @@ export class Semaphore {
       if (next === undefined) this.free++
       else next()
     }
+  }
+
+  /** Removes the limit for good, so that all waiting tasks start. */
+  removeLimit(): void {
+    this.permits = Infinity
+    this.free = Number.MAX_SAFE_INTEGER
+    for (const start of this.queue.splice(0)) start()
   }
 
   /** Runs a task while holding a permit. */
