@@ -34,11 +34,12 @@ export const KINDS: readonly TracedCall['kind'][] = ['request', 'send', 'query']
 
 /**
  * Maximum number of calls in flight on a channel, and the maximum total size of their bodies.
- * Beyond these limits, forwarded requests are queued and other calls are rejected.
+ * Beyond these limits, forwarded requests are queued and other calls are rejected. A call that a handoff
+ * has held counts only with its size, so that it does not delay the requests for other slots.
  */
 const MAX_CALLS = 1_024
 const MAX_CALL_BYTES = 64 * 1_024 * 1_024
-/** From this number of calls in flight on a connection, a handoff stops holding its calls. */
+/** From this number of calls in flight, a handoff stops holding the calls of a peer that keeps their places. */
 const CROWDED_CALLS = 0.75 * MAX_CALLS
 /** The largest `leaveMs`, beyond which no member extends a call. */
 const MAX_HELD_MS = 3_600_000
@@ -71,6 +72,8 @@ interface PendingCall
   /** The listener on the caller's abort signal, if there is a signal. */
   readonly abort: (() => void) | undefined
   isSent: boolean
+  /** Whether the call has given up its place, because a handoff has held it. */
+  isHeld: boolean
 }
 
 /** A call that is queued until the channel has capacity. */
@@ -132,6 +135,8 @@ export class RpcChannel {
    * accept the channel is also slow to reply, and further handshakes would keep it overloaded.
    */
   firstReplyDueAt = 0
+  /** Whether the peer stops counting a call that it has reported as held. */
+  freesHeldPlaces: () => boolean = () => false
   private lastReceivedAt: number
   /** Pings compare this count of messages, because the clock may not advance during a round trip. */
   private received = 0
@@ -247,6 +252,7 @@ export class RpcChannel {
         reject,
         abort,
         isSent,
+        isHeld: false,
         mayResend,
         extendable: outgoing.extendable,
       }
@@ -501,7 +507,7 @@ export class RpcChannel {
     if (abort !== undefined) signal?.removeEventListener('abort', abort)
     this.waiting.delete(id)
     if (isSent) {
-      this.sent--
+      if (!waiting.isHeld) this.sent--
       this.bytes -= length
     }
     this.usedAt = now
@@ -526,7 +532,13 @@ export class RpcChannel {
 
   private extend(id: number, addedMs: number): void {
     const call = this.waiting.get(id)
-    if (call?.extendable === undefined || call.extendable.heldMs + addedMs > MAX_HELD_MS) return
+    if (!call?.isSent) return
+    if (!call.isHeld && this.freesHeldPlaces()) {
+      call.isHeld = true
+      this.sent--
+      this.sendNext()
+    }
+    if (call.extendable === undefined || call.extendable.heldMs + addedMs > MAX_HELD_MS) return
     call.endsAt += addedMs
     call.extendable.add(addedMs)
   }
@@ -553,25 +565,27 @@ function isValidCall({ id, body }: Call, running: IntegerMap<InboundCall>): bool
 /** The abort signal and deadline of an inbound call that is being handled. */
 class InboundCall extends LazyAbortSignal implements HasDeadline {
   endsAt: number
-  private readonly extendableId: number | undefined
+  private readonly id: number
+  private readonly isExtendable: boolean
   private readonly tellCaller: HoldListener
 
   constructor({ id, isExtendable }: Call, endsAt: number, tellCaller: HoldListener) {
     super()
     this.endsAt = endsAt
-    this.extendableId = isExtendable ? id : undefined
+    this.id = id
+    this.isExtendable = isExtendable === true
     this.tellCaller = tellCaller
   }
 
   noteHeld(ms: number): boolean {
     const addedMs = Math.round(ms)
-    if (this.extendableId !== undefined) this.endsAt += addedMs
-    return this.tellCaller(this.extendableId, addedMs)
+    if (this.isExtendable) this.endsAt += addedMs
+    return this.tellCaller(this.id, addedMs, this.isExtendable)
   }
 }
 
-/** Sends an extension if there is an id, and returns whether the connection has room for further calls. */
-type HoldListener = (id: number | undefined, addedMs: number) => boolean
+/** Tells the caller about a hold, and returns whether the connection has room for further calls. */
+type HoldListener = (id: number, addedMs: number, isExtendable: boolean) => boolean
 
 /** The reply to a call, without the id of the call. */
 export type Outcome = Omit<Reply, 'id'>
@@ -589,6 +603,7 @@ export type Serve = (
 /**
  * Serves inbound calls until the connection closes, and then aborts the calls that are still
  * running. `consume` may handle a call that needs no reply, in which case it returns true.
+ * `freesHeldPlaces` returns whether the caller stops counting a call that has been reported as held.
  */
 export async function serveCalls(
   stream: Stream,
@@ -596,10 +611,14 @@ export async function serveCalls(
   serve: Serve,
   consume?: (call: Call) => boolean,
   links?: ServedLinks,
+  freesHeldPlaces: () => boolean = () => false,
 ): Promise<void> {
   const running = new IntegerMap<InboundCall>()
+  /** The running calls that have given up their places. */
+  const held = new Set<number>()
   const cancel = (id: number): void => {
     running.get(id)?.abort()
+    held.delete(id)
     running.delete(id)
   }
   const deadlines = new DeadlineTimer(runtime, running, cancel)
@@ -607,9 +626,13 @@ export async function serveCalls(
     stream.send(encodeStream({ reply: { id, failure, reason, body } }))
     links?.multiplexer.noteOvertaken(body.length)
   }
-  const tellCaller: HoldListener = (id, addedMs) => {
-    if (id !== undefined) stream.send(encodeStream({ extension: { id, addedMs } }))
-    return running.size < CROWDED_CALLS
+  const tellCaller: HoldListener = (id, addedMs, isExtendable) => {
+    const isFreed = freesHeldPlaces()
+    if (running.get(id) !== undefined && (isExtendable || (isFreed && !held.has(id)))) {
+      held.add(id)
+      stream.send(encodeStream({ extension: { id, addedMs } }))
+    }
+    return isFreed || running.size < CROWDED_CALLS
   }
   const finish = (id: number, answering: InboundCall, outcome: Outcome): void => {
     // Wait for the send buffer to drain, so that large replies are written one at a time.
@@ -618,6 +641,7 @@ export async function serveCalls(
       const retry = (): void => finish(id, answering, outcome)
       return void Promise.race([taken, once(answering.signal, 'abort')]).then(retry)
     }
+    if (held.size > 0) held.delete(id)
     // Do not reply if the call has been cancelled in the meantime.
     if (running.delete(id)) reply(id, outcome)
     if (running.size === 0 && !links?.multiplexer.links.size) stream.inUse = false
@@ -681,7 +705,8 @@ export async function serveCalls(
     else if ('links' in message && receiveLinks(message.links.parts)) continue
     else if (!('call' in message)) break
     else if (consume?.(message.call)) continue
-    else if (running.size < maxCalls(message.call.kind)) isAnswered = begin(message.call)
+    else if (running.size - held.size < maxCalls(message.call.kind))
+      isAnswered = begin(message.call)
     else {
       const reason = `the connection already has ${MAX_CALLS} calls in flight`
       reply(message.call.id, { failure: 'BUSY', reason, body: NO_BYTES })

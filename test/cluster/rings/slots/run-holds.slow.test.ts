@@ -90,13 +90,35 @@ t.test('the wait for a lock whose holder is held does not count either', (t) =>
   }),
 )
 
-t.test('a hold pauses before it fills the connection of a caller', (t) =>
+for (const [timeout, limits] of [
+  ['default', {}],
+  ['set', LONG],
+] as const) {
+  t.test(
+    `held requests with a ${timeout} timeout delay no other request on their connection`,
+    (t) =>
+      withWork(async (scene) => {
+        const { world, clusters, send } = scene
+        clusters[0].handle('other', () => {})
+        await startHold(scene)
+        const held = Promise.all(range(1_024).map(() => send(1, 0, limits)))
+        await world.sleep(150)
+        const sentAt = world.now
+        await clusters[1].request('node-0', 'other', Buffer.alloc(0))
+        t.ok(world.now - sentAt < 50)
+        await t.resolves(held)
+        t.ok(world.now - sentAt > 5_000, 'the hold has continued')
+      }),
+  )
+}
+
+t.test('a request for which a held slot has no room keeps its default timeout', (t) =>
   withWork(async (scene) => {
-    const { world, send } = scene
+    const { rings, key, send } = scene
+    const keys = range(2_000).filter((other) => rings[1].slotOf(other) === rings[1].slotOf(key))
     await startHold(scene)
-    const sentAt = world.now
-    await Promise.all(range(800).map(() => send(1, 0)))
-    t.ok(world.now - sentAt < 1_000)
+    const sent = range(4_200).map((at) => outcomeOf(send(1, 0, {}, keys[at % keys.length])))
+    t.same(new Set(await Promise.all(sent)), new Set(['ok']))
   }),
 )
 
