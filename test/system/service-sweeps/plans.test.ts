@@ -9,7 +9,7 @@ import * as faults from './faults/sweep.js'
 import * as fleets from './fleets/sweep.js'
 
 t.test("CI's plans include slow handlers with and without slowestMs", async (t) => {
-  const plans = Array.from({ length: 80 }, (_, index) => draw(index + 1))
+  const plans = Array.from({ length: 101 }, (_, index) => draw(index + 1)).filter(({ mix }) => !mix)
   const handlersWith = (wanted) =>
     plans
       .filter((plan) => {
@@ -24,6 +24,25 @@ t.test("CI's plans include slow handlers with and without slowestMs", async (t) 
     t.ok(Math.max(...handlersWith(option)) >= 20_000, option)
   }
 })
+
+t.test(
+  "CI's plans mix every kind of work, with slow hooks and 256 slots for each member",
+  async (t) => {
+    const plans = Array.from({ length: 101 }, (_, index) => draw(index + 1)).filter(
+      ({ mix }) => mix,
+    )
+    for (const layer of ['routes', 'http']) {
+      for (const kind of ['job', 'poll'])
+        t.ok(
+          plans.some((plan) => plan.layer === layer && plan.mix.ms[kind] > 0),
+          `${layer}, ${kind}`,
+        )
+    }
+    t.ok(
+      plans.some(({ slots, members, slowMs }) => slots / members === 256 && slowMs.release >= 300),
+    )
+  },
+)
 
 t.test('rare steps and skipped steps are shortfalls', async (t) => {
   const demands = { kinds: ['join', 'leave'], minCount: 2 }

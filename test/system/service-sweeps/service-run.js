@@ -17,6 +17,8 @@ export class ServiceRun extends Run {
   mayFailCommits = false
   /** Whether the requests that have waited for a slot's first owner may be overtaken. */
   mayReorderUnowned = false
+  /** In a plan with mixed work, a further member that takes no slots and never changes. */
+  gateway
   /** The id of the last request before the latest claim of each slot. */
   #lastIdsBeforeClaim = new Map()
 
@@ -24,6 +26,7 @@ export class ServiceRun extends Run {
     super(setup)
     this.members = range(this.plan.members).map((index) => new Member(this, index))
     this.senders = this.members
+    if (this.plan.mix) this.gateway = new Member(this, this.plan.members)
     this.parts = partsOf(this)
   }
 
@@ -41,6 +44,7 @@ export class ServiceRun extends Run {
     await Promise.all(
       order.map((member, at) => wait(delayOf(member, at)).then(() => member.join())),
     )
+    await this.gateway?.join({ weight: 0 })
   }
 
   /** Records that a member has taken slots for which it knows no earlier owner. */
@@ -66,11 +70,13 @@ export class ServiceRun extends Run {
     const describe = () => `slots ${unsettled()}`
     // Unless their owner is leaving, busy slots with state drain only eight at a time.
     const drainsMs = Math.ceil(this.plan.slots / 8) * (this.plan.slowMs.handler ?? 0)
+    // A slot waits for the long runs that it has, and for those that start in the meantime.
+    const longRunsMs = 2 * Math.max(0, ...Object.values(this.plan.mix?.ms ?? {}))
     return this.eventually(
       'unsettled',
       () => unsettled().length === 0,
       describe,
-      2 * (this.limits.leaveMs + drainsMs),
+      2 * (this.limits.leaveMs + drainsMs + longRunsMs),
     )
   }
 }

@@ -3,6 +3,7 @@ import { drawSeeds, simplifySeeds } from '../seeds.js'
 import { CHANGES } from './changes.js'
 import { PLAN_CONDITIONS, setsTimeouts } from './conditions.js'
 import { durationsOf } from './durations.js'
+import { drawMixed, simplifyMix } from './mixed-plans.js'
 import { drawSteps } from './steps.js'
 
 const COMMON_FEATURES = {
@@ -106,6 +107,8 @@ const TIMEOUTS = [
   'formulas',
   'formulas',
 ]
+/** This number shares no factor with the length of `TIMEOUTS`, so the other plans keep their shares. */
+const SEEDS_PER_MIXED_PLAN = 5
 const HANDLERS_MS = [0, 100, 100, 500, 1_000, 1_700, 2_000, 2_000, 4_000, 8_000, 9_500, 30_000]
 const SLOWEST_MS = [100, 500, 2_000, 4_000, 8_000, 14_000, 20_000, 30_000]
 const FIXED_HANDLERS_MS = {
@@ -156,6 +159,7 @@ export const isAllowed = (plan) =>
 
 /** Each plan uses only some features and changes, so that none of them hides the failures of the others. */
 export function draw(seed) {
+  if (seed % SEEDS_PER_MIXED_PLAN === 0) return drawMixed(seed)
   const [dice, restartDice] = [new Dice(seed), new Dice(-seed)]
   const timeouts = TIMEOUTS[seed % TIMEOUTS.length]
   const layer = timeouts === 'formulas' && dice.below(3) === 0 ? 'entities' : dice.pick(RING_LAYERS)
@@ -204,6 +208,7 @@ export function* simplify({
   ...rest
 }) {
   yield* simplifySeeds(rest)
+  yield* simplifyMix(rest)
   if (steps.length > 3) yield { steps: steps.slice(0, steps.length >> 1) }
   for (const name of uses) yield { uses: uses.filter((other) => other !== name) }
   for (const name of Object.keys(slowMs)) {

@@ -13,9 +13,11 @@ export const KINDS = [
   ...[...Object.keys(CHANGES), 'stopAll'].map((change) => `change ${change}`),
   'single seed',
   'late seed',
+  'crowd',
+  'run given up',
 ]
 
-export const describe = ({ layer, mode }) => `${layer}, ${mode}`
+export const describe = ({ layer, mode, mix }) => `${layer}, ${mode}${mix ? ', mixed work' : ''}`
 
 /** How long a step waits for its moment, and for a suitable member once the earlier changes have finished. */
 const MAX_DELAY_MS = 4_000
@@ -82,7 +84,7 @@ export async function direct(run) {
   await run.settle()
   run.count(`plan with ${run.plan.timeouts ?? 'formulas'}`)
   run.startLoad()
-  await wait(run.uses.balance ? BALANCE_WARM_UP_MS : 1_000 + handlerMs)
+  await wait(run.plan.mix?.warmUpMs ?? (run.uses.balance ? BALANCE_WARM_UP_MS : 1_000 + handlerMs))
   await applySteps(run)
   // The last change must meet the load too.
   await wait(2_000)

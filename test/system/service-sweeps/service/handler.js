@@ -99,9 +99,9 @@ export function sendLoad(run, kind, send) {
     )
 }
 
-function keyOfEachSlot({ serving: [{ ring }], plan }) {
+export function keyOfEachSlot({ serving: [{ ring }], plan }, prefix = 'k') {
   const keys = new Map()
   for (let index = 0; keys.size < plan.slots; index++)
-    keys.set(ring.slotOf(`k${index}`), `k${index}`)
+    keys.set(ring.slotOf(`${prefix}${index}`), `${prefix}${index}`)
   return [...keys.values()]
 }

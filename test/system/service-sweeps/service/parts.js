@@ -12,6 +12,7 @@ import { entityClients } from './entity-clients.js'
 import { handler } from './handler.js'
 import { httpRequests } from './http-requests.js'
 import { liveObjects } from './live-objects.js'
+import { mixedWork } from './mixed-work.js'
 import { routeRequests } from './route-requests.js'
 import { slotState } from './slot-state.js'
 import { workers } from './workers.js'
@@ -23,4 +24,7 @@ const LAYERS = {
   entities: [entityCalls, entityClients],
 }
 
-export const partsOf = (run) => LAYERS[run.plan.layer].map((create) => create(run))
+export function partsOf(run) {
+  const parts = run.plan.mix === undefined ? LAYERS[run.plan.layer] : [slotState, mixedWork]
+  return parts.map((create) => create(run))
+}

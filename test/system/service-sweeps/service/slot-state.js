@@ -1,4 +1,6 @@
-import { range } from '../helpers.js'
+import { range, wait } from '../helpers.js'
+
+const POOL_SIZE = 10
 
 /** Opens the ring, and keeps a counter for each slot, which `carry` moves and `finalize` saves. */
 export function slotState(run) {
@@ -7,8 +9,17 @@ export function slotState(run) {
   const nameOf = (slot) => `the counter of slot ${slot}`
 
   function carry(member, counters) {
+    const freeAt = Array(POOL_SIZE).fill(0)
+    /** Waits for one of the database connections that the `release` hooks share. */
+    function takeConnection() {
+      const at = freeAt.indexOf(Math.min(...freeAt))
+      const waitMs = Math.max(0, freeAt[at] - run.world.now)
+      freeAt[at] = run.world.now + waitMs + (plan.slowMs.release ?? 0)
+      return wait(waitMs)
+    }
     const hooks = {
       async release({ slot, signal }) {
+        if (uses.pool) await takeConnection()
         await run.work('release', signal)
         run.log(member, 'packs', slot)
         const state = Buffer.from(`${counters.get(slot) ?? 0}`)
