@@ -5,7 +5,8 @@ import { sweep } from './sweep-process.js'
 // The short forms of `npm run test:soak -- planned-changes single-faults`.
 
 t.test('planned changes fail no request and lose no state of a busy service', async (t) => {
-  const { code, output } = await sweep('changes', '1..101', '--min-count', '3')
+  // The range alone reopens a ring too rarely.
+  const { code, output } = await sweep('changes', '1..101', '123', '--min-count', '3')
   t.equal(code, 0, output)
 })
 

@@ -28,7 +28,7 @@ export function drawMixed(seed) {
   const slots = isLarge ? 2 * MAX_SLOTS_PER_MEMBER : dice.pick([4, 16, 64])
   const uses = dice.some({
     ...FEATURES,
-    crowd: layer === 'routes' ? 0.5 : 0,
+    crowd: layer === 'routes' && !isLarge ? 0.8 : 0,
     ...(isLarge && { carry: 1, pool: 0.6 }),
   })
   const releasesMs = uses.includes('pool') ? [300] : HOOKS_MS.slice(isLarge ? 2 : 0)
