@@ -6,7 +6,7 @@ import type { Link } from './link.js'
 import type { LinkSwitch } from './link-multiplexer.js'
 import { abortedError } from './message.js'
 import { NEVER_BLOCKED, type PeerSilence } from './peer-silence.js'
-import { RpcChannel, type Outgoing } from './rpc-channel.js'
+import { KIND, RpcChannel, type Outgoing } from './rpc-channel.js'
 import type { PeerDialer } from '../connectivity/peer-dialer.js'
 
 const SILENCE: ChannelOpened = { refusal: 'silence' }
@@ -110,7 +110,8 @@ export class ChannelPool {
     const channel = this.usable(peer)
     if (channel !== undefined) return channel.openLink(link)
     const { excusesLinks } = this.deps.silenceOf?.(peer) ?? NEVER_BLOCKED
-    this.open(peer, { topic, timeoutMs: OPEN_TIMEOUT_MS, signal: undefined }, excusesLinks).then(
+    const extraMs = (waitedMs: number): number => (excusesLinks(waitedMs) ? OPEN_TIMEOUT_MS : 0)
+    this.open(peer, { topic, timeoutMs: OPEN_TIMEOUT_MS, signal: undefined }, extraMs).then(
       (opened) => divert() || opened.openLink(link),
       ({ message }: GyreError) => link.finish('unreachable', message),
     )
@@ -174,16 +175,24 @@ export class ChannelPool {
 
   /**
    * Waits for the channel to open and then sends the call. The wait counts towards the call's
-   * timeout.
+   * timeout, apart from the caller's synchronous work in the current turn of the event loop.
    */
   private async callFirst(id: string, outgoing: Outgoing): Promise<Uint8Array> {
     const { runtime } = this.deps
-    const from = runtime.now()
+    let from = runtime.now()
+    if (outgoing.kind !== KIND.internal) {
+      from = Infinity
+      runtime.soon(() => (from = Math.min(from, runtime.now())))
+    }
+    const leftMs = (): number => {
+      const now = runtime.now()
+      from = Math.min(from, now)
+      return from + outgoing.timeoutMs - now
+    }
     // Copy the body, because the caller may reuse its buffer while the channel is opening.
     const body = Buffer.from(outgoing.body)
-    const channel = await this.open(id, outgoing)
-    const timeoutMs = Math.max(1, outgoing.timeoutMs - (runtime.now() - from))
-    return this.send(id, channel, { ...outgoing, body, timeoutMs })
+    const channel = await this.open(id, outgoing, leftMs)
+    return this.send(id, channel, { ...outgoing, body, timeoutMs: Math.max(1, leftMs()) })
   }
 
   /**
@@ -275,12 +284,12 @@ export class ChannelPool {
 
   /**
    * Opens a channel to a member, or waits for one that is being opened, within the call's timeout.
-   * The timeout restarts for as long as `isExcused` returns true.
+   * When the timeout expires, the wait continues for the time that `extraMs` returns.
    */
   private open(
     id: string,
     { topic, timeoutMs, signal }: Pick<Outgoing, 'topic' | 'timeoutMs' | 'signal'>,
-    isExcused?: (silentMs: number) => boolean,
+    extraMs: (waitedMs: number) => number,
   ): Promise<RpcChannel> {
     const { channel: opening } = this.channels.get(id) ?? this.begin(id)
     return new Promise((resolve, reject) => {
@@ -295,10 +304,11 @@ export class ChannelPool {
       const abort = (): void => {
         fail(abortedError(topic, signal))
       }
-      let waitedMs = 0
+      let waitedMs = timeoutMs
       const expire = (): void => {
-        waitedMs += timeoutMs
-        if (isExcused?.(waitedMs)) stopTimer = this.deps.runtime.after(timeoutMs, expire)
+        const addedMs = Math.max(0, extraMs(waitedMs))
+        waitedMs += addedMs
+        if (addedMs > 0) stopTimer = this.deps.runtime.after(addedMs, expire)
         else
           fail(new GyreError('UNREACHABLE', `timed out connecting to "${id}" after ${waitedMs} ms`))
       }

@@ -167,6 +167,8 @@ export class RpcChannel {
   private last: QueuedCall | undefined
   private readonly reserve = new ReplyReserve()
   private calls = 0
+  /** The application's calls of the current turn of the event loop. */
+  private readonly recent: PendingCall[] = []
   private closed = false
 
   constructor(
@@ -185,7 +187,11 @@ export class RpcChannel {
     this.usedAt = runtime.now()
     this.lastReceivedAt = this.usedAt
     this.livenessTimer = new CoalescingTimer(runtime, () => this.checkLiveness())
-    const late = (id: number, { topic, timeoutMs, endsAt, isSent }: PendingCall): void => {
+    const late = (id: number, call: PendingCall): void => {
+      const { topic, timeoutMs, endsAt, isSent } = call
+      // After a long turn, timers can fire before the callback of `soon`.
+      this.startTimeouts()
+      if (call.endsAt > endsAt) return this.deadlines.watch(call.endsAt)
       const isQuiet = this.lastReceivedAt <= endsAt - timeoutMs && endsAt >= this.firstReplyDueAt
       this.isSilent ||= isQuiet && !silence.excusesChannel(this.unansweredMs)
       const message = `member "${peer}" did not respond to "${topic}" within ${timeoutMs} ms`
@@ -262,7 +268,16 @@ export class RpcChannel {
       if (abort !== undefined) signal?.addEventListener('abort', abort)
       if (isSent) this.send(id, outgoing)
       else this.enqueue({ id, outgoing, next: undefined })
+      if (outgoing.kind !== KIND.internal && this.recent.push(call) === 1)
+        this.runtime.soon(this.startTimeouts)
     })
+  }
+
+  /** A call leaves at the end of its turn, so the caller's synchronous work must not use up its timeout. */
+  private readonly startTimeouts = (): void => {
+    const now = this.runtime.now()
+    for (const call of this.recent) call.endsAt = Math.max(call.endsAt, now + call.timeoutMs)
+    this.recent.length = 0
   }
 
   /**

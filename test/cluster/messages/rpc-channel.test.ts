@@ -252,7 +252,7 @@ t.test('an RPC channel', async (t) => {
       timers.push({ at: now + ms, ring })
       return () => {}
     }
-    const runtime = { ...systemRuntime, now: () => now, after }
+    const runtime = { ...systemRuntime, now: () => now, after, soon: (run) => queueMicrotask(run) }
     const stream = new HandStream()
     const channel = new RpcChannel(stream, runtime, 'b')
     const ended = channel.run()
