@@ -79,6 +79,7 @@ export async function checkRollingRestart(t, service): Promise<void> {
   clearInterval(load)
   await Promise.all(requests)
 
+  t.comment(`${problems.length} problems in ${requests.length} requests`)
   t.same(problems.slice(0, 5), [], `none of ${requests.length} requests fails, without a fault`)
   const counts = acknowledged.map(async (_, key) => Number(await (await call(key)).text()))
   t.same(await Promise.all(counts), acknowledged, 'every item is counted once')
