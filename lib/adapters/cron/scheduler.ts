@@ -185,11 +185,12 @@ export class Scheduler implements ScheduleEnv {
     const { summaries } = this
     const { all } = summaries
     const isRollingOut = this.type.ring.peers.clock.now() - this.declaredAt < ROLLOUT_PAUSE_MS
+    const declarations = isRollingOut ? [] : this.declarations.all
     return [...this.names()].toSorted().map((name) => {
       const owner = this.type.ring.owner(name)?.member
       const summary =
         (owner && summaries.of(owner.id)?.get(name)) ?? all.find((one) => one.has(name))?.get(name)
-      const timings = isRollingOut ? [] : this.timingsOf(name)
+      const timings = declarations.flatMap((document) => document.get(name) ?? [])
       return { name, summary, isOwn: owner?.isSelf === true, timings }
     })
   }

@@ -230,6 +230,19 @@ t.test(
   },
 )
 
+t.test('the status does not visit every host for each schedule', async (t) => {
+  const names = Array.from({ length: 20 }, (_, at) => `job${at}`)
+  const release = () => Object.fromEntries(names.map((name) => [name, { expression: '@yearly' }]))
+  await withFleet({}, release, async (fleet) => {
+    const { declarations } = fleet.scheduler()
+    declarations.others.values = t.captureFn(() => new Map(declarations.others).values())
+    fleet.scheduler().declaredAt = -Infinity
+    fleet.status()
+    const visits = declarations.others.values.calls.length
+    t.ok(visits > 0 && visits < names.length, `${visits} visits`)
+  })
+})
+
 t.test('a job runs only where it is declared, whoever owns its schedule', async (t) => {
   const names = ['a', 'b', 'c', 'd', 'e', 'f']
   const release = (index) =>
