@@ -15,6 +15,11 @@ const MODE = '5-or-6-parts'
 const LATE_GAP_ZONES = /Godthab|Nuuk|Scoresbysund/i
 /** `Intl` has its own meanings for abbreviations. For example, BST is Bangladesh, and AST is Alaska. */
 const ZONE_ABBREVIATION = /^(?!UTC|GMT)[A-Z]{3}$/i
+/**
+ * AWS and Quartz require `?` in a field for days, and croner reads it as `*` in any field. The meaning is the
+ * same only if no year shifts the fields, and no day of the week is a number.
+ */
+const PORTABLE_QUESTION_MARK = /^([^\s?]+\s+){2,3}\S+\s+[^\s?]+\s+([^\s\d]|[#/]\d)+$/
 
 export function isSameTiming(one: Timing, other: Timing): boolean {
   return (
@@ -57,10 +62,11 @@ export function checkTiming(context: string, timing: Timing): void {
     const advice = 'an abbreviation can stand for several zones, so write the full name'
     throw expect("a timezone such as 'Europe/Berlin'", timezone, advice)
   }
-  const edits = dialectEdits(expression)
-  if (edits.length > 0) {
+  if (expression.includes('?') && !PORTABLE_QUESTION_MARK.test(expression.trim())) {
     const problem = `${formatValue(expression)} could run at the wrong times, because its ? marks another dialect of cron, such as that of AWS or Quartz`
-    throw badOption(`${context}: ${problem}; ${edits.join(', and ')}`)
+    const advice =
+      'remove any year (the sixth field in AWS, the seventh in Quartz), replace ? with *, and write the days of the week as names (1 is SUN in AWS and Quartz, but MON in Spring and Kubernetes)'
+    throw badOption(`${context}: ${problem}; ${advice}`)
   }
   let first: number
   try {
@@ -83,31 +89,6 @@ export function checkTiming(context: string, timing: Timing): void {
     const problem = `the hour after 23:00 is missing once a year in ${timezone}, so a run would be lost`
     throw badOption(`${context}: ${problem}; choose another hour, or use UTC`)
   }
-}
-
-/**
- * Returns the edits that an expression of AWS or Quartz needs, or none if it has the same meaning here. Both
- * dialects require `?` in one of the fields for days, which croner reads as `*` in any field.
- *
- *     AWS            minute hour day month weekday year
- *     Quartz  second minute hour day month weekday [year]
- */
-function dialectEdits(expression: string): string[] {
-  if (!expression.includes('?')) return []
-  const fields = expression.trim().split(/\s+/)
-  const hasYear =
-    fields.length === 7 || (fields.length === 6 && [fields[2], fields[4]].includes('?'))
-  const [weekday, month, , ...time] = fields.toReversed().slice(hasYear ? 1 : 0)
-  // A number after / or # is a step or a week.
-  const hasNumberedDay = /(^|[,+-])\d/.test(weekday)
-  if (!hasYear && !hasNumberedDay && ![month, ...time].join().includes('?')) return []
-  const names =
-    'write the days of the week as names (1 is SUN in AWS and Quartz, but MON in Spring and Kubernetes)'
-  return [
-    ...(hasYear ? ['remove the last field, which is the year'] : []),
-    'replace ? with *',
-    ...(hasNumberedDay ? [names] : []),
-  ]
 }
 
 function isTimeZone(timeZone: unknown): boolean {
