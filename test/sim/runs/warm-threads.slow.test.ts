@@ -181,6 +181,30 @@ t.test('fetch outside a simulation is unchanged in a sweep', async (t) => {
   t.same(real.failed, [])
 })
 
+t.test("undici's timeouts are virtual in a sweep", async (t) => {
+  const { runs, threads, failed } = await sweep(t, '1..2', {
+    head: `import { createServer } from 'node:http'
+      import { request } from '${pathToFileURL('node_modules/undici/index.js')}'`,
+    main: `createServer(() => {}).listen(80, 'api.test')
+      const response = request('http://api.test', { headersTimeout: 3_000 })
+      await assert.rejects(response, { code: 'UND_ERR_HEADERS_TIMEOUT' })`,
+  })
+  t.same([threads(), failed], ['1a 2a', []])
+  for (const { virtualMs } of runs) t.ok(virtualMs >= 3_000 && virtualMs < 3_100)
+})
+
+t.test('undici uses the global pool that the program has installed', async (t) => {
+  const { runs, failed } = await sweep(t, '1..1', {
+    head: `import { createServer } from 'node:http'
+      import { Agent, request, setGlobalDispatcher } from '${pathToFileURL('node_modules/undici/index.js')}'
+      setGlobalDispatcher(new Agent({ headersTimeout: 2_000 }))`,
+    main: `createServer(() => {}).listen(80, 'api.test')
+      await assert.rejects(request('http://api.test'), { code: 'UND_ERR_HEADERS_TIMEOUT' })`,
+  })
+  t.same(failed, [])
+  t.ok(runs[0].virtualMs < 2_100)
+})
+
 t.test(
   "the global pool has the methods that a program's own undici expects",
 
