@@ -27,7 +27,8 @@ export function offersHttp2({ headers }: IncomingMessage): boolean {
 export function declineOffer(request: IncomingMessage, close: () => void): void {
   const connection = request.socket as HttpSocket
   declineLaterOffers(connection.server)
-  // The server does not abort a request that it has handed over.
+  // The server no longer reacts when the client disconnects.
+  connection.once('end', () => connection.end())
   connection.once('close', () => request.complete || request.destroy())
   const serveInTurn = (): void => {
     const pipelined = connection._httpMessage

@@ -91,6 +91,24 @@ t.test('a client that disconnects during its body aborts the request', async (t)
   }
 })
 
+t.test('a client that disconnects before its response closes the response', async (t) => {
+  for (const pieces of [['body'], ['bo', 'dy']]) {
+    let state
+    const [{ port }] = await webNodes(t, 1, () => async (asked, response) => {
+      response.once('close', () => (state = 'closed'))
+      state = 'reading'
+      state = await text(asked)
+    })
+    const client = connect(port, '127.0.0.1')
+    client.write(headOf('/', 'h2c', 'content-length: 4') + pieces[0])
+    await until(() => state !== undefined)
+    client.write(pieces[1] ?? '')
+    await until(() => state === 'body')
+    client.destroy()
+    await t.resolves(until(() => state === 'closed'))
+  }
+})
+
 t.test('a malformed body does not harm the next request', async (t) => {
   const [{ port }] = await webNodes(t, 1, echo)
   const client = connect(port, '127.0.0.1')
