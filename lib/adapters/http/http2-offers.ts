@@ -54,6 +54,8 @@ function serve(request: IncomingMessage, connection: HttpSocket, close: () => vo
   response.assignSocket(connection)
   response.once('finish', close)
   connection.setTimeout(server.timeout).on('drain', () => response.emit('drain'))
+  // The body parsers of Express would otherwise skip the body.
+  Object.assign(request, { upgrade: false })
   if (request.headers.expect?.toLowerCase() === '100-continue') {
     if (server.emit('checkContinue', request, response)) return
     response.writeContinue()

@@ -4,6 +4,7 @@ import { connect } from 'node:net'
 import { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
+import express from 'express'
 import t from 'tap'
 import { raw } from '../../support/raw.js'
 import { until } from '../../support/until.js'
@@ -61,6 +62,19 @@ for (const [name, [body, headers, write]] of Object.entries(BODIES)) {
     }
   })
 }
+
+t.test("Express parses an offer's body", async (t) => {
+  const app = express().use(express.text({ type: () => true, limit: Infinity }))
+  app.use((asked, response) => response.send(`${asked.body}.`))
+  for (const [body, headers, write] of Object.values(BODIES).slice(1)) {
+    const [{ port }] = await webNodes(t, 1, () => app)
+    const options = { host: '127.0.0.1', port, method: 'POST' }
+    const sent = request({ ...options, headers: { ...OFFER, ...headers } })
+    write(sent)
+    const [response] = await once(sent, 'response')
+    t.ok((await text(response)) === `${body}.`, 'the handler has received the body')
+  }
+})
 
 t.test("a server's checkContinue listener can reject an offer's body", async (t) => {
   const [{ server, port }] = await webNodes(t, 1, echo)
