@@ -14,6 +14,7 @@ interface HttpSocket extends Socket {
   readonly _httpMessage?: ServerResponse | null
 }
 
+const IS_NODE = !('bun' in process.versions || 'deno' in process.versions)
 const decliningServers = new WeakSet<Server>()
 
 export function offersHttp2({ headers }: IncomingMessage): boolean {
@@ -54,6 +55,9 @@ function serve(request: IncomingMessage, connection: HttpSocket, close: () => vo
   response.assignSocket(connection)
   response.once('finish', close)
   connection.setTimeout(server.timeout).on('drain', () => response.emit('drain'))
+  // On Bun and Deno, the handler could wait forever for the rest of the body.
+  if (!IS_NODE && !request.complete)
+    return void response.writeHead(503, { 'retry-after': '1' }).end()
   // The body parsers of Express would otherwise skip the body.
   Object.assign(request, { upgrade: false })
   if (request.headers.expect?.toLowerCase() === '100-continue') {

@@ -1,6 +1,9 @@
 // A smoke test that uses each main feature once. test/package/runtimes.release.real.test.ts runs it in other
 // JavaScript runtimes and Node.js versions.
 import { createServer } from 'node:http'
+import { connect } from 'node:net'
+import { text } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { joinCluster, newIdentity, newKey } from 'gyre'
 import { gracefulStop, httpOnRing } from 'gyre/http'
 import { observe } from 'gyre/observe'
@@ -50,6 +53,23 @@ for (let i = 0; i < 20; i++) {
   answers.add(owner)
 }
 check(answers.size === 2, 'both members answer')
+
+// The first request of this server offers HTTP/2, and its handler is slow to read the body.
+const uploads = httpOnRing(
+  a.cluster.ring('uploads', { slots: 1 }),
+  { keyOf: () => undefined, upgrade: (_request, socket) => socket.destroy() },
+  async (request, response) => response.end(`${(await text(await sleep(100, request))).length}`),
+)
+const uploadServer = createServer(uploads).on('upgrade', uploads.upgrade)
+await new Promise((resolve) => uploadServer.listen(0, '127.0.0.1', resolve))
+const client = connect(uploadServer.address().port, '127.0.0.1')
+client.setTimeout(30_000, () => client.destroy(new Error('an offer of HTTP/2 has no response')))
+client.write('POST / HTTP/1.1\r\nhost: a\r\nconnection: upgrade\r\nupgrade: h2c\r\n')
+client.write(`content-length: 3000000\r\n\r\n${'x'.repeat(3_000_000)}`)
+const { bun, deno } = process.versions
+const expected = bun || deno ? /^HTTP\/1.1 503/ : /^HTTP\/1.1 200[^]*3000000$/
+check(expected.test(await text(client)), 'an offer of HTTP/2 has a response')
+uploadServer.close()
 
 const observer = observe(a.cluster)
 const metrics = await (await fetch(`${await observer.listen()}metrics`)).text()
