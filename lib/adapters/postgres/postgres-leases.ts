@@ -8,6 +8,7 @@ import { resolveTimeout } from '../../entities/stores/batching/index.js'
 import type { LeaseStore } from '../../index.js'
 import {
   gateOf,
+  IS_SYNCHRONOUS,
   queryCreatingTable,
   quoteTableName,
   type PostgresPoolStoreOptions,
@@ -47,7 +48,8 @@ export interface PostgresLeases extends LeaseStore {
 /**
  * Creates a PostgreSQL lease store for rings in `lease` mode. The table has one row per slot, with
  * its holder, fencing token and expiry time. Leases expire by the database's clock, so the members'
- * clocks do not need to agree. A slot changes its holder atomically, in one statement.
+ * clocks do not need to agree. A slot changes its holder atomically, in one statement. The
+ * store overrides `synchronous_commit = off`, with which a crash could lose a granted lease.
  *
  * @example
  * const store = postgresLeases({ pool: new pg.Pool({ max: 3, connectionTimeoutMillis: 2_000 }) })
@@ -123,7 +125,7 @@ function acquireRows(table: string): string {
   const giver = '($6::text::jsonb ->> ($7::int[])[array_position($2::int[], lease.slot)])'
   return `insert into ${table} as lease (ring, slot, holder, token, ends)
     select $1, slot, $3, ($4::text::jsonb ->> term)::bigint, clock_timestamp() + $5 * interval '1 millisecond'
-      from unnest($2::int[], $7::int[]) as wanted (slot, term)
+      from unnest($2::int[], $7::int[]) as wanted (slot, term) where ${IS_SYNCHRONOUS}
     on conflict (ring, slot) do update
       set holder = excluded.holder, token = excluded.token, ends = excluded.ends
       where (lease.holder = excluded.holder and lease.token = excluded.token)

@@ -1,3 +1,5 @@
+import { IS_SYNCHRONOUS } from './query.js'
+
 /** One compare-and-set operation, as the columns that a statement receives. */
 export interface RowChange {
   readonly kind: ChangeKind
@@ -30,17 +32,6 @@ const COLUMNS: Readonly<Record<ChangeKind, readonly Column[]>> = {
   compare: ['key', 'expected'],
 }
 const KINDS = Object.keys(COLUMNS) as ChangeKind[]
-
-/**
- * A condition that is always true, and makes the commit of its transaction synchronous. A check at the
- * start cannot ensure that, because a reload or another client of a pooler can change a session's setting
- * at any time. The null restores the configured value, which may deliberately be `local`.
- *
- * Only `local` sorts before `off`. The server plans this comparison much faster than a list of values.
- */
-const IS_SYNCHRONOUS = `(current_setting('synchronous_commit') > 'off'
-  or set_config('synchronous_commit', null, true) <> 'off'
-  or set_config('synchronous_commit', 'on', true) = 'on')`
 
 /**
  * Builds the statements that commit a batch. The store keeps no prepared statements, so the server

@@ -12,6 +12,17 @@ const UNDEFINED_TABLE = '42P01'
 const READ_ONLY = '25006'
 
 /**
+ * A condition that is always true, and makes the commit of its transaction synchronous. A check at the
+ * start cannot ensure that, because a reload or another client of a pooler can change a session's setting
+ * at any time. The null restores the configured value, which may deliberately be `local`.
+ *
+ * Only `local` sorts before `off`. The server plans this comparison much faster than a list of values.
+ */
+export const IS_SYNCHRONOUS = `(current_setting('synchronous_commit') > 'off'
+  or set_config('synchronous_commit', null, true) <> 'off'
+  or set_config('synchronous_commit', 'on', true) = 'on')`
+
+/**
  * Validates a table name, and quotes it so that it may be a reserved word. The name is converted to
  * lower case, as PostgreSQL does with a name without quotes.
  */

@@ -1,6 +1,6 @@
 import pg from 'pg'
 import t from 'tap'
-import { postgresStore } from '../../../../lib/adapters/postgres/index.js'
+import { postgresLeases, postgresStore } from '../../../../lib/adapters/postgres/index.js'
 import { findRisks } from '../../../../lib/entities/stores/postgres/postgres-risks.js'
 import { noPostgres, startPostgres } from '../../../support/postgres.js'
 
@@ -41,6 +41,20 @@ t.test('a PostgreSQL store', { skip: noPostgres, timeout: 120_000 }, async (t) =
     await server.down()
     await server.up()
     t.match(await (await connect(t)).table.load('second'), row('1'))
+  })
+
+  await t.test('keeps a lease through a crash, so its fencing token never falls', async (t) => {
+    const acquire = (query, holder, giver, token) => {
+      const request = { ring: 'jobs', slots: [0], ttlMs: 60_000, holder, giver, token }
+      return postgresLeases({ query }).acquire(request)
+    }
+    const { query } = await connect(t)
+    await acquire(query, 'a', '', 1n)
+    await query('set synchronous_commit = off')
+    t.match(await acquire(query, 'b', 'a', 9n), { slots: [0] })
+    await server.down()
+    await server.up()
+    t.same(await acquire((await connect(t)).query, 'c', 'a', 2n), { slots: [], seen: 9n })
   })
 
   await (await connect(t)).query(RECORD_SETTINGS)
