@@ -64,6 +64,13 @@ for (const [name, template] of Object.entries(TEMPLATES)) {
     t.equal(await start(template, unused, () => healthAt(8081), ['--port', '8081']), 200)
   })
 
+  t.test(`the template "${name}" reads a key file that is saved as UTF-16`, async (t) => {
+    const folder = t.testdir({ 'cluster.key': Buffer.from(`\uFEFF${KEY}\r\n`, 'utf16le') })
+    const variables = { CLUSTER_KEY: undefined, KEY_FILE: resolve(folder, 'cluster.key') }
+    const used = ({ cluster }) => cluster.keys.used
+    t.equal(await start(template, variables, used), await start(template, {}, used))
+  })
+
   t.test(`the template "${name}" exits at its start if a value is invalid`, async (t) => {
     for (const [variable, value, problem] of [
       ['CRASH_PROBATION', 'ture', 'expected true, false'],

@@ -25,7 +25,7 @@ export function rejectWithoutKeys(settings: Settings, exposure: string | undefin
     'keys',
     `an encryption key is required, because this member ${exposure}, where any process could ${RISK};` +
       " create a key with 'npx gyre keygen cluster.key' and give it to every member as" +
-      " keys: readFileSync('cluster.key', 'utf8') (--key-file cluster.key), or set" +
+      " keys: readFileSync('cluster.key') (--key-file cluster.key), or set" +
       " unencrypted: 'allow' (--unencrypted allow) if you trust every host that can reach this member",
   )
 }

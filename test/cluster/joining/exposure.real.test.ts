@@ -64,7 +64,7 @@ for (const [title, options, reason] of EXPOSED) {
     const error = await join(t, options()).catch((error) => error)
     t.match(error, { code: 'BAD_OPTION', message: reason })
     t.match(error.message, /^keys: .*'npx gyre keygen cluster.key'.*unencrypted: 'allow'/)
-    t.match(error.message, "keys: readFileSync('cluster.key', 'utf8')")
+    t.match(error.message, "keys: readFileSync('cluster.key')")
     for (const [choice, isOpen, expected] of [
       [{ keys: newKey() }, false, []],
       [{ unencrypted: 'allow' }, true, []],
