@@ -75,8 +75,13 @@ export class DatabaseFiles {
   }
 }
 
-/** A temporary database has no path either, but only a database in memory rejects a journal file. */
+/**
+ * A temporary database has no path either, but is always locked exclusively, unlike a deserialised
+ * database, and accepts a journal file, unlike `:memory:`.
+ */
 function isInMemory(database: SqliteDatabase): boolean {
+  const [[locking]] = select<[string]>(database.prepare('pragma main.locking_mode'))
+  if (locking !== 'exclusive') return true
   const [[mode]] = select<[string]>(database.prepare('pragma journal_mode = delete'))
   return mode !== 'delete'
 }

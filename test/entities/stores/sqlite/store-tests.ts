@@ -124,6 +124,14 @@ t.test('a temporary database is rejected, but a database in memory is not', asyn
   }
 })
 
+t.test('a copy of a database in memory is not mistaken for a temporary one', async (t) => {
+  const [original, copy] = [new DatabaseSync(':memory:'), new DatabaseSync(':memory:')]
+  await open(sqliteStore(original)).commit('a', undefined, row())
+  copy.deserialize(original.serialize())
+  for (const one of [copy, new (require('better-sqlite3'))(Buffer.from(original.serialize()))])
+    t.ok(await open(sqliteStore(one)).load('a'))
+})
+
 t.test('a runtime without node:sqlite can use an open database', async (t) => {
   const { getBuiltinModule } = process
   t.teardown(() => Object.assign(process, { getBuiltinModule }))
