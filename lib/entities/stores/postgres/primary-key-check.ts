@@ -81,7 +81,7 @@ export class PrimaryKeyCheck {
       code: 'COMMITS_REJECTED',
       message: `the PostgreSQL table ${this.table} has no primary key`,
       effect: 'Some commits fail, and an entity can be stored twice.',
-      help: 'If a restore is running, let it finish. Otherwise, repeat the restore in one transaction, or remove duplicate rows and add the primary key (type, key).',
+      help: 'If a restore is running, let it finish. Otherwise, stop all hosts. Then repeat the restore in one transaction, or back up the table, remove duplicate rows, and add the primary key (type, key). Choose the row to keep by its data, because duplicates can differ, and their order does not show which is newer.',
       urgent: true,
     }
     return { adapter: 'entities', name: type, problems: [problem] }
