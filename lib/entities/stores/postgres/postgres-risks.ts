@@ -2,17 +2,24 @@ import { quoteTableName, type Query } from './query.js'
 
 /** A partitioned table has no rows of its own, so only the persistence of its partitions matters. */
 const SETTINGS = `select current_setting('fsync') as fsync,
+  case when not has_function_privilege('set_config(text, text, boolean)', 'execute')
+    then quote_ident(current_user) end as denied,
   (select string_agg(oid::regclass::text, ', ' order by relname) from pg_class
     where relpersistence = 'u' and relkind = 'r' and oid in (
       select to_regclass($1) union select relid from pg_partition_tree(to_regclass($1)))) as unlogged`
 
 /** Lists the settings that can lose a committed transaction, each with its remedy. */
 export async function findRisks(query: Query, table: string): Promise<string[]> {
-  const [{ fsync, unlogged }] = (await query(SETTINGS, [quoteTableName(table)])).rows
+  const [{ fsync, denied, unlogged }] = (await query(SETTINGS, [quoteTableName(table)])).rows
   const risks: string[] = []
   // PostgreSQL does not flush what it has written while the setting was off.
   if (fsync === 'off')
     risks.push('the server has fsync=off (set fsync = on, reload, and run sync on its host)')
+  // Without this privilege, the server rejects every commit, even in a synchronous session.
+  if (denied)
+    risks.push(
+      `the role cannot enforce synchronous commits (run GRANT EXECUTE ON FUNCTION set_config TO ${denied})`,
+    )
   if (unlogged)
     risks.push(`a crash empties unlogged tables (run ALTER TABLE with SET LOGGED on ${unlogged})`)
   return risks

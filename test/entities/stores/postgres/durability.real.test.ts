@@ -86,6 +86,18 @@ t.test('a PostgreSQL store', { skip: noPostgres, timeout: 120_000 }, async (t) =
     })
   }
 
+  await t.test('names the grant for a role that may not call set_config', async (t) => {
+    const admin = await connect(t)
+    await admin.query(`create role "Shop"; grant all on gyre_entities, settings to "Shop";
+      revoke execute on function set_config from public`)
+    const { query, table } = await connect(t, '-c role=Shop')
+    await t.rejects(table.commit('granted', undefined, row('1')), /permission denied/)
+    const [risk] = await findRisks(query, 'gyre_entities')
+    await admin.query(/\(run (.*)\)/.exec(risk)![1])
+    t.same(await findRisks(query, 'gyre_entities'), [])
+    t.ok(await table.commit('granted', undefined, row('1')))
+  })
+
   await t.test('names unlogged partitions at any depth, until they are logged', async (t) => {
     const { query } = await connect(t)
     t.same(await findRisks(query, 'parts'), [], 'a missing table is no risk')
