@@ -24,9 +24,10 @@ async function checkMixedWork(t, layer) {
     const seeds = members.map(({ endpoint }) => endpoint)
     members.push(await startMember(t, { ...settings, seeds }, (fault) => faults.push(fault)))
   }
-  /** The first member stays, and receives every request from the clients. */
+  /** Quick requests have their own sender, because a ring keeps the order of one sender's requests for a key. */
   const call = async (path, options) => {
-    const response = await fetch(`http://127.0.0.1:${members[0].port}/${path}`, options)
+    const { port } = options.method === WORK.quick.method ? quickSender : slowSender
+    const response = await fetch(`http://127.0.0.1:${port}/${path}`, options)
     const body = await response.text()
     if (!response.ok) throw new Error(`${response.status}: ${body}`)
     return Number(body)
@@ -53,6 +54,7 @@ async function checkMixedWork(t, layer) {
   }
 
   while (members.length < 3) await start().then(() => sleep(2_000))
+  const [quickSender, leaver, slowSender] = members
   const timers = Object.values(WORK).map((work) => {
     let sent = 0
     return setInterval(() => send(sent++ % KEYS, work), work.everyMs)
@@ -64,10 +66,8 @@ async function checkMixedWork(t, layer) {
   await sleep(45_000)
   t.same(failures.splice(0).slice(0, 5), [], 'no quick request fails during the join')
 
-  for (const { child } of members.splice(1, 1)) {
-    child.kill('SIGTERM')
-    t.same(await once(child, 'exit'), [0, null])
-  }
+  leaver.child.kill('SIGTERM')
+  t.same(await once(leaver.child, 'exit'), [0, null])
   await sleep(5_000)
   timers.forEach(clearInterval)
   await Promise.all(quickRequests)

@@ -34,12 +34,12 @@ ring.each(async ({ signal }) => {
 })
 const prices = cacheOnRing(cluster.ring('prices'), { load: () => sleep(5, 1) })
 
-/** A request for `/KEY/MS` works for that time, counts an item unless it is a GET, and returns the count. */
+/** A request for `/KEY/MS` works for that time, and returns the count. A POST or a PUT adds an item. */
 async function handle({ method, url }, { slot, signal }) {
   const [, key, ms] = url.split('/')
   if (ms !== undefined) await sleep(Number(ms), undefined, { signal })
   if (method !== 'GET') {
-    const price = await prices.get(randomUUID())
+    const price = method === 'PUT' ? 1 : await prices.get(randomUUID())
     carts.get(slot)[key] = (carts.get(slot)[key] ?? 0) + price
   }
   return `${carts.get(slot)[key] ?? 0}`
