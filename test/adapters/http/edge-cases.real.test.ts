@@ -219,8 +219,8 @@ t.test('a request that gets no connection in time fails and is never sent', asyn
     })
     t.same(
       refused,
-      { outcome: 'failed', sent: false },
-      'a request that the owner has not acknowledged is treated as not sent',
+      { outcome: 'failed', sent: false, isUnacknowledged: isConnected },
+      'a request that was written without an acknowledgement is marked as such',
     )
   }
   const aborted: string[] = []
