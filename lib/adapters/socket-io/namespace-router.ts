@@ -66,7 +66,7 @@ class MessageAssembler {
 /** The type of a response that replaces one that could not be sent. */
 export const RESPONSE_FAILED = 100 as MessageType
 
-/** The type of a message whose data is a `Gap`. It has no namespace, so earlier releases ignore it. */
+/** The type of a message whose data is a `Gap`. It has no namespace. */
 const GAP = 101 as MessageType
 
 /** The fields that the messages between servers have in common. */

@@ -17,16 +17,16 @@ interface Kept {
   readonly keptRings: readonly string[]
 }
 
-/** The response to a drain. An agent drains all of its members. An older member responds with a text. */
+/** The response to a drain. An agent drains all of its members. */
 interface Details extends Kept {
   readonly drained: readonly string[]
 }
 
 /** Describes the slots of the `drained` members, except in the `ignored` rings. */
 function slotsIn(
-  { id, rings }: ClusterStatus,
+  { rings }: ClusterStatus,
   ignored: readonly string[],
-  drained: readonly string[] = [id],
+  drained: readonly string[],
 ): string[] {
   return rings.flatMap(({ name, shares }) => {
     const owned = shares.reduce((sum, one) => sum + (drained.includes(one.id) ? one.owned : 0), 0)
@@ -48,7 +48,7 @@ async function drain(
 ): Promise<unknown> {
   const seconds = parseIntegerFlag('timeout', String(timeout ?? DEFAULT_TIMEOUT_SECONDS), 1, 86_400)
   const result = await admin.act(`drain?details=true${force ? '&force=true' : ''}`)
-  const { keptRings = [], drained } = result as Partial<Details>
+  const { keptRings, drained } = result as Details
   const endsAt = performance.now() + 1_000 * seconds
   for (;;) {
     const status = (await admin.get('status')) as ClusterStatus

@@ -114,7 +114,7 @@ export class BroadcastLossDetector {
       await sleep(runtime, RETRY_DELAY_MS)
       if (this.isStopped || !roster.isLive(id) || roster.get(id)?.instance !== instance) return
       const call = messenger.callInternal(id, SENT_TOPIC, codec.encodeBroadcasts(ranges))
-      if (await call.then(Boolean, ({ code }) => code === 'NO_HANDLER')) return
+      if (await call.then(Boolean, () => false)) return
     }
   }
 
