@@ -56,3 +56,16 @@ t.test('a leave that gives up a run does not abort the hooks of its slot', (t) =
     t.same(finished.toSorted(), expected.toSorted())
   }),
 )
+
+t.test('a lone member keeps no time for sending states, and finishes its jobs', (t) =>
+  withRings(1, { slots: 256 }, async (world, _, [ring]) => {
+    const ledger = new StateLedger()
+    ledger.carry(ring)
+    ledger.saveAtShutdown(ring)
+    await world.sleep(1_000)
+    const job = ({ signal }) => query(16_000, signal)
+    const jobs = ring.owned.map((slot) => outcomeOf(ring.runSlot(slot, job)))
+    await leaveAndExit(world, 0)
+    t.same([...new Set(await Promise.all(jobs))], ['ok'])
+  }),
+)
