@@ -282,12 +282,14 @@ export class SlotTaskExecutor {
     lock: LockRequest | undefined,
   ): Promise<T> {
     const gate = (): SlotAdmissionGate | undefined => this.deps.owned.get(slot)?.gate
+    const { pace } = work
     return this.queues.add(slot, {
       caller,
       lane: laneOf(work),
       attempt: (mayPass) => this.attempt(slot, work, caller, kind, mayPass),
       mayBeQuick: () =>
-        gate()?.letsPass(work.pace ? (work.pace.longestMs ?? 0) : Infinity) === true,
+        gate()?.letsPass(pace ? (pace.estimateMs(this.deps.runtime.now()) ?? 0) : Infinity) ===
+        true,
       noteHeld: (ms) => {
         lock?.locks.noteHeld(lock, ms)
         return caller?.noteHeld?.(ms) ?? true
@@ -312,10 +314,13 @@ export class SlotTaskExecutor {
     kind: Kind,
     mayPass: boolean,
   ): Promise<T> | undefined {
-    const needsMs = (mayPass ? work.pace?.longestMs : undefined) ?? Infinity
-    if (this.mustWait(slot, kind) && !this.deps.owned.get(slot)?.gate.letsPass(needsMs))
+    if (!this.mustWait(slot, kind)) return Promise.resolve(this.start(slot, work, caller, kind))
+    const { owned, runtime } = this.deps
+    const { pace } = work
+    const now = runtime.now()
+    if (!mayPass || !pace || !owned.get(slot)?.gate.letsPass(pace.estimateMs(now) ?? Infinity))
       return void this.watch(slot)
-    return Promise.resolve(this.start(slot, work, caller, kind))
+    return pace.track(now, Promise.resolve(this.start(slot, work, caller, kind)))
   }
 
   /** Runs work that need not wait, or rejects the work if this member does not own the slot. */

@@ -179,3 +179,30 @@ for (const [name, listenerOf] of Object.entries(SERVERS)) {
     }),
   )
 }
+
+t.test('a slot moves although an HTTP method that has always been quick begins to hang', (t) =>
+  withRings(2, { slots: 4 }, async (world, clusters, rings) => {
+    let hangs = false
+    for (const [index, ring] of rings.entries()) {
+      clusters[index].on('fault', () => {})
+      const work = () => query(hangs && index === 0 ? 1_000_000 : 5)
+      world.node(index).run(() => createServer(SERVERS.httpOnRing(ring, work)).listen(8080))
+    }
+    const keys = rings[0].owned.map((slot) =>
+      range(100).find((n) => rings[0].slotOf(`${n}`) === slot),
+    )
+    const send = (count) =>
+      world.node(1).run(() =>
+        fetch(`http://node-1:8080/${keys[count % keys.length]}`, {
+          signal: AbortSignal.timeout(10_000),
+        }),
+      )
+    const moved = world.sleep(3_000).then(async () => {
+      hangs = true
+      await world.sleep(3_000)
+      clusters[1].setTraits({ weight: 100 })
+      await world.until(() => rings[0].ownedCount < keys.length, 150_000)
+    })
+    await t.resolves(failuresDuring(moved, 1_000, send))
+  }),
+)
