@@ -1,7 +1,12 @@
 import { createServer } from 'node:http'
 import { connect, createServer as createTcpServer } from 'node:net'
 import t from 'tap'
-import { fetchOnRing, httpOnRing, pathPart } from '../../../lib/adapters/http/index.js'
+import {
+  fetchOnRing,
+  gracefulStop,
+  httpOnRing,
+  pathPart,
+} from '../../../lib/adapters/http/index.js'
 import { StartedRequests, nextRequestId } from '../../../lib/adapters/http/started-requests.js'
 import { simulate } from '../../../sim/index.js'
 import { keysOf } from '../../cluster/rings/requests.js'
@@ -165,6 +170,51 @@ t.test('a POST is retried once its owner has shown that it has not started it', 
   for (const heir of ['node-0', 'node-2'])
     t.same(await postThroughProxy({ isDelivered: false, heir }, moveSlots), [200, heir])
 })
+
+for (const [what, options, rttMs] of [
+  ['a peer port', {}, 60],
+  ['addressOf', { addressOf: ({ id }) => `${id}:8080` }, 10],
+]) {
+  t.test(`with ${what}, a POST that meets the closing connection of a leaver succeeds`, (t) => {
+    const [rings, stops, sent] = [[], [], []]
+    let runs = 0
+    const program = async (node) => {
+      const cluster = await node.join()
+      const ring = (rings[node.index] = cluster.ring('web', { slots: 32 }))
+      const handler = (_request, response) => void (runs++, response.end())
+      const server = createServer(httpOnRing(ring, { keyOf: pathPart(1), ...options }, handler))
+      stops[node.index] = gracefulStop(cluster, server.listen(8080))
+    }
+    const network = { latency: { kind: 'uniform', minMs: 0.35 * rttMs, maxMs: 0.65 * rttMs } }
+    return simulate({ nodes: 8, seed: 1, program, network, faults: [] }, async (world) => {
+      for (const leaver of [7, 6, 5]) {
+        await world.sleep(5_000)
+        const key = Array.from({ length: 200 }, (_, at) => `k${at}`).find((one) =>
+          rings[leaver].owns(one),
+        )
+        const sendAll = () => {
+          for (let index = 0; index < leaver; index++) {
+            const url = `http://node-${index}:8080/${key}`
+            sent.push(world.node(index).run(() => fetch(url, { method: 'POST', body: 'tea' })))
+          }
+        }
+        sendAll()
+        await world.sleep(1_500)
+        const stopped = world
+          .node(leaver)
+          .run(stops[leaver])
+          .then(() => world.kill(leaver))
+        for (let count = 0; count < 25; count++) {
+          sendAll()
+          await world.sleep(Math.max(8, rttMs / 2))
+        }
+        await stopped
+      }
+      const statuses = (await Promise.all(sent)).map(({ status }) => status)
+      t.same([statuses.filter((status) => status !== 200), runs], [[], sent.length])
+    })
+  })
+}
 
 t.test('an owner remembers at least 10,000 requests, and fewer than 20,000', async (t) => {
   const started = new StartedRequests()
