@@ -9,4 +9,13 @@
  * @property {(program: object) => boolean} appliesTo
  * @property {(program: object) => number} increase The amount by which each figure is expected to be worse.
  */
-export const INTENDED_DIFFERENCES = []
+export const INTENDED_DIFFERENCES = [
+  {
+    figures: /^(failed long |failed in total|done long|faults HANDLER_FAILED)/,
+    reason:
+      'A leave gives up more long polls, and so keeps the state of the slots that had no time to move.',
+    appliesTo: ({ event, longWorkMs, isPolling, usesCarry, hookMs, slotsPerHost }) =>
+      event === 'leave' && [longWorkMs, isPolling, usesCarry, hookMs, slotsPerHost].every(Boolean),
+    increase: ({ slotsPerHost = 0 }) => slotsPerHost,
+  },
+]

@@ -36,8 +36,8 @@ class GeneratedRun {
 
   constructor(gyre, program, world, recorder) {
     Object.assign(this, { gyre, program, world, recorder })
-    this.service = SERVICES[program.family](gyre, program, world, recorder)
     this.hosts = hostsOf(program)
+    this.service = SERVICES[program.family](gyre, program, world, recorder, this.hosts)
     const stableHosts = range(program.event === 'none' ? this.hosts : this.hosts - 1)
     this.callers = program.hasWebMember ? [this.hosts] : stableHosts
   }
@@ -57,6 +57,7 @@ class GeneratedRun {
     world.rule({ judge, cuts: () => false })
     if (this.program.usesHttp && this.program.hasFirewall) this.#raiseFirewall()
     world.at(startedAt + EVENT_AT_MS, () => void this.#track('event', '', () => this.#runEvent()))
+    this.#startBackground()
     await Promise.all([this.#offerLoad(), service.publish && this.#publish()])
     await world.sleep(startedAt + AUDIT_AT_MS - world.now)
 
@@ -163,6 +164,16 @@ class GeneratedRun {
     }
     if (['leave', 'kill'].includes(this.program.event)) this.#members[last] = undefined
     await events[this.program.event]()
+  }
+
+  #startBackground() {
+    const { world, service, callers } = this
+    const requests = service.background?.(this.#members[callers[0]]) ?? []
+    for (const [work, id, afterMs, send] of requests)
+      world.at(
+        world.now + afterMs,
+        () => void this.#on(callers[0], () => this.#track(work, id, send)),
+      )
   }
 
   async #publish() {

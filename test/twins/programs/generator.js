@@ -70,6 +70,20 @@ const DURABLE_WORK = {
   usesSchedule: rarely(undefined, true),
 }
 
+/** Work that lasts much longer than the other requests of its ring, and what makes a handoff beside it hard. */
+const MIXED_WORK = {
+  /** The duration of the requests on a second route, which ignore `own.moving`. */
+  longWorkMs: [undefined, 30_000, 45_000],
+  /** Whether such requests keep most slots busy, as long polls do, or are rare jobs. */
+  isPolling: [undefined, true],
+  /** The duration of a `release` hook. This ingredient matters only with `usesCarry`. */
+  hookMs: [undefined, 300, 500],
+  /** Replaces `slots` for the ring that has the routes. */
+  slotsPerHost: rarely(undefined, 256),
+  /** Whether the first host sends more requests at once than a connection carries. */
+  hasCrowd: rarely(undefined, true),
+}
+
 /** The first program that draws each group of ingredients. The programs with lower numbers keep their meaning. */
 const FIRST_NUMBERS = [
   [201, DEPLOYMENT],
@@ -78,6 +92,7 @@ const FIRST_NUMBERS = [
   [401, HANDOFF_FEATURES],
   [501, RESILIENCE],
   [601, DURABLE_WORK],
+  [601, MIXED_WORK],
 ]
 
 export const INGREDIENTS = {
@@ -114,6 +129,7 @@ export const INGREDIENTS = {
     ...HTTP_FEATURES,
     ...HANDOFF_FEATURES,
     ...RESILIENCE,
+    ...MIXED_WORK,
     workMs: [0, 5, 200],
     bytes: [10, 2_000],
     failureRate: [0, 0, 0.1],
@@ -272,6 +288,29 @@ export const COMPOSED = Object.fromEntries([
       store: 'memory',
       zones: 3,
       crashProbation: true,
+    }),
+  ],
+  [
+    'mixed-join',
+    compose('ring', {
+      event: 'join',
+      load: 'lasting',
+      longWorkMs: 45_000,
+      usesCarry: true,
+      hookMs: 500,
+      hasCrowd: true,
+    }),
+  ],
+  [
+    'mixed-leave',
+    compose('ring', {
+      event: 'leave',
+      load: 'sparse',
+      longWorkMs: 30_000,
+      isPolling: true,
+      usesCarry: true,
+      hookMs: 300,
+      slotsPerHost: 256,
     }),
   ],
   ['deployed-writes', composeWriter(['nested'], { ...DEPLOYED, event: 'join', zones: 2 })],

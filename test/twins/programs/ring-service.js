@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { text } from 'node:stream/consumers'
 import { draw } from './draw.js'
@@ -5,9 +6,13 @@ import { decode, encode, range, sleep } from './helpers.js'
 import { openSequences } from './sequences.js'
 
 const PORT = 8080
+const JOBS = 8
+/** A crowd exceeds the 1,024 calls that a connection carries. */
+const CROWD = 1_100
+const CROWD_AFTER_MS = 6_000
 
 /** A service without entities, which uses a plain ring, HTTP, broadcasts, shared state and a cache. */
-export function ringService(gyre, program, world, recorder) {
+export function ringService(gyre, program, world, recorder, hosts) {
   const { cacheOnRing, gracefulStop, httpOnRing, pathPart } = gyre
   const padding = 'x'.repeat(program.bytes)
 
@@ -28,7 +33,10 @@ export function ringService(gyre, program, world, recorder) {
   const workMsOf = (id) => (draw(`slow ${id}`) < 0.1 && program.slowWorkMs) || program.workMs
 
   function openRing(cluster, options, cache) {
-    const ring = cluster.ring('plain', options)
+    const slots = program.slotsPerHost
+      ? 2 ** Math.floor(Math.log2(hosts)) * program.slotsPerHost
+      : options.slots
+    const ring = cluster.ring('plain', { ...options, slots })
     const counts = new Map()
     ring.handle('work', async ({ key, body, signal }) => {
       const [id] = decode(body)
@@ -41,11 +49,19 @@ export function ringService(gyre, program, world, recorder) {
       written.set(slot, (written.get(slot) ?? 0) + 1)
       if (draw(id) < program.failureRate) throw new Error('planned')
     })
+    if (program.longWorkMs) {
+      ring.handle('long', async ({ signal }) => {
+        await Promise.race([sleep(program.longWorkMs), once(signal, 'abort')])
+      })
+    }
     if (program.usesEach) ring.each(workerFor('each'))
     if (program.usesEachKey) ring.eachKey(workerFor('eachKey')).set(range(20).map(String))
     if (program.usesCarry) {
       ring.carry({
-        release: ({ slot }) => encode(counts.get(slot) ?? 0),
+        release({ slot }) {
+          const state = encode(counts.get(slot) ?? 0)
+          return program.hookMs ? sleep(program.hookMs).then(() => state) : state
+        },
         acquire({ slot }, state) {
           recorder.add('starts acquire')
           const count = state ? decode(state) : 0
@@ -103,6 +119,22 @@ export function ringService(gyre, program, world, recorder) {
       const sequences = openSequences(cluster, program, world, recorder)
       const stop = program.usesHttp && serveHttp(cluster, options)
       return { cluster, cache, sequences, stop, ring: openRing(cluster, options, cache) }
+    },
+
+    /** Starts the long runs and the crowd, which join the load. */
+    *background({ ring }) {
+      const { longWorkMs = 0, isPolling, hasCrowd } = program
+      const limits = { timeoutMs: 3 * longWorkMs }
+      for (const at of range(longWorkMs && (isPolling ? 2 * ring.slots : 2 * JOBS))) {
+        // Half of the jobs start during the event, so that a join must hold their slots.
+        const afterMs = isPolling || at < JOBS ? 0 : longWorkMs / 2
+        const key = `long ${isPolling ? at : at % JOBS}`
+        yield ['long', at, afterMs, () => ring.forward('long', key, encode([]), limits)]
+      }
+      for (const at of range(hasCrowd ? CROWD : 0)) {
+        const send = () => ring.forward('work', `long ${at % JOBS}`, encode([`crowd ${at}`]))
+        yield ['crowd', at, longWorkMs + CROWD_AFTER_MS, send]
+      }
     },
 
     publish: ({ sequences }, number) => sequences.publish(number),
