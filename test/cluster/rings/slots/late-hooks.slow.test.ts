@@ -5,6 +5,9 @@ import { withRings } from '../with-rings.js'
 
 // Tests the hooks of a member that leaves while long polls ignore `own.moving`.
 
+/** The default of `leaveMs`. */
+const LEAVE_MS = 25_000
+
 /** Starts a long poll in a share of the slots of member 0, and then lets that member leave. */
 async function leaveWithPolls(world, rings, share) {
   world.node(0).cluster.on('fault', () => {})
@@ -67,5 +70,26 @@ t.test('a lone member keeps no time for sending states, and finishes its jobs', 
     const jobs = ring.owned.map((slot) => outcomeOf(ring.runSlot(slot, job)))
     await leaveAndExit(world, 0)
     t.same([...new Set(await Promise.all(jobs))], ['ok'])
+  }),
+)
+
+t.test('a leave with too many slots for its pool of connections saves as many as it can', (t) =>
+  withRings(2, { slots: 256 }, async (world, _, rings) => {
+    const [connections, queryMs, queries] = [8, 600, 3]
+    const freeAt = range(connections).fill(0)
+    const arrived = new Set()
+    async function release() {
+      for (let i = 0; i < queries; i++) {
+        const at = freeAt.indexOf(Math.min(...freeAt))
+        freeAt[at] = Math.max(freeAt[at], world.now) + queryMs
+        await query(freeAt[at] - world.now)
+      }
+      return Buffer.of(1)
+    }
+    const acquire = ({ slot }, state) => void (state && arrived.add(slot))
+    for (const ring of rings) ring.carry({ release, acquire })
+    await leaveWithPolls(world, rings, 0)
+    const capacity = (connections * LEAVE_MS) / (queries * queryMs)
+    t.ok(arrived.size > 0.9 * capacity, `${arrived.size} states, and time for ${capacity}`)
   }),
 )
