@@ -136,8 +136,10 @@ for (const [title, gapMs, nodes, store] of [
         await world.sleep(200)
         const before = world.now
         await Promise.all(clusters.map((one, at) => sleep(at * gapMs).then(() => one.leave())))
+        // A full stop erases the memory store. Depending on the timing, the last host warns of a loss.
+        const unexpected = faults().replaceAll(/^.* continues without the members .*\n?/gm, '')
         t.same(
-          [ends, runs.length, faults()],
+          [ends, runs.length, unexpected],
           [keys.map(() => 'saved,completed 1'), keys.length, ''],
         )
         t.ok(world.now - before < 10_000, 'the leave does not wait for longer than the runs')
