@@ -160,6 +160,7 @@ declare module '../../cluster/cluster.js' {
 declare module '../../cluster/rings/cluster-ring.js' {
   interface ClusterRing {
     forwardAs(kind: object, ...call: Parameters<ClusterRing['forward']>): Promise<Uint8Array>
+    handleUnordered: ClusterRing['handle']
     addHandlerLoad(subject: string): {
       mustWait(lane: string, now: number): boolean
       wait(lane: string, caller: object, now: number): Promise<boolean>
