@@ -70,8 +70,6 @@ t.test('members without a server and other applications are ignored', async (t) 
   await simulate({ nodes: 4 }, async (world) => {
     const members = await world.joinAll()
     await world.until(() => members.every((one) => one.members.length === 4), 10_000)
-    // This member has no handler for ordered messages.
-    componentsOf(members[3]).messenger.handlers.addInternal('ordered', () => Buffer.of())()
     const other = startSite(members[2], { name: 'other' })
     const [a, b] = members.slice(0, 2).map((member) => startSite(member))
     a.io.serverSideEmit('note', 'before the servers know each other')
