@@ -39,7 +39,7 @@ async function handle({ method, url }, { slot, signal }) {
   const [, key, ms] = url.split('/')
   if (ms !== undefined) await sleep(Number(ms), undefined, { signal })
   if (method !== 'GET') {
-    const price = method === 'PUT' ? 1 : await prices.get(randomUUID())
+    const price = await prices.get(randomUUID())
     carts.get(slot)[key] = (carts.get(slot)[key] ?? 0) + price
   }
   return `${carts.get(slot)[key] ?? 0}`
