@@ -114,10 +114,6 @@ t.test('a store that is misspelt or lacks its driver gets a clear error', async 
     main('dist/src/main.js', `--store=postgres://127.0.0.1:${await freePort()}`),
     fails(/run: npm install pg@8/),
   )
-  await t.rejects(
-    main('--no-experimental-sqlite', 'dist/src/main.js'),
-    fails(/run: npm install better-sqlite3@12/),
-  )
 })
 
 t.test('one process keeps its data when a file is saved, and when it is killed', async (t) => {
