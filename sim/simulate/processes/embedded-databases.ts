@@ -1,5 +1,6 @@
 import type { Private } from '../../sockets/node-internals.js'
 import { runOutside } from '../context/process-context.js'
+import { trackCleanup } from '../context/real-cleanup.js'
 import { finishes } from '../thread-pool/background-jobs.js'
 import { LevelDatabases } from './level-databases.js'
 import { SqliteDatabases } from './sqlite-databases.js'
@@ -7,13 +8,6 @@ import { SqliteDatabases } from './sqlite-databases.js'
 interface Databases {
   readonly view: object
   close(): Promise<void>
-}
-
-const closing = new Set<Promise<unknown>>()
-
-/** Resolves once all exited processes have released their locks, which takes real time for LevelDB. */
-export function databasesClosed(): Promise<unknown> {
-  return Promise.all(closing)
 }
 
 /**
@@ -35,11 +29,8 @@ export class EmbeddedDatabases {
   dispose(): boolean {
     const all = [...this.byModule.values()]
     this.byModule.clear()
-    for (const databases of all) {
-      const work = runOutside(() => finishes(databases.close()))
-      closing.add(work)
-      void work.then(() => closing.delete(work))
-    }
+    // LevelDB releases its lock in real time.
+    for (const databases of all) trackCleanup(runOutside(() => finishes(databases.close())))
     return all.length > 0
   }
 }

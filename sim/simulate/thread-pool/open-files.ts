@@ -1,6 +1,7 @@
 import fs from 'node:fs'
 import { isatty } from 'node:tty'
 import type { Native } from './compute-jobs.js'
+import { trackCleanup } from '../context/real-cleanup.js'
 import { realMillisecond } from '../context/real-time.js'
 
 const MAX_RELEASES = 1_000
@@ -71,7 +72,7 @@ export class OpenFiles {
       isBlocked = false
       this.forget(work)
     }
-    this.add(work, release)
+    this.add(work, () => trackCleanup(release()))
     work.then(finish, finish)
   }
 

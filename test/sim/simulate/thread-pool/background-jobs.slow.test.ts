@@ -1,6 +1,6 @@
 import { AsyncResource } from 'node:async_hooks'
 import { execFileSync } from 'node:child_process'
-import { fstatSync, readFileSync } from 'node:fs'
+import { constants, fstatSync, openSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { entryOf, running } from '../../exec/programs.js'
 
@@ -124,10 +124,14 @@ t.test(
     const code = `fs.readFile(file, console.log); console.log((await fs.promises.stat(file)).isFIFO())`
     const entry = programOf(t, code)
     execFileSync('mkfifo', [`${entry}.data`])
+    const openForWriting = () =>
+      openSync(`${entry}.data`, constants.O_WRONLY | constants.O_NONBLOCK)
     // The pool has four threads.
     for (let run = 0; run < 6; run++) {
       t.same(await running(t, entry), ['true'])
       t.match(warnings(), [/^node-0 started asynchronous work/])
+      // A release that outlived its run would also end the read of the next run.
+      t.throws(openForWriting, { code: 'ENXIO' }, 'the run has released its reader')
     }
   },
 )
