@@ -22,7 +22,7 @@ export class CleanUps {
   }
 
   succeeded(turn: Turn): void {
-    if (turn.steps !== undefined && isDeletion(turn)) this.credits.set(turn.call.method, CREDIT)
+    if (turn.nested !== undefined && isDeletion(turn)) this.credits.set(turn.call.method, CREDIT)
   }
 
   includes(turn: Turn): boolean {

@@ -10,15 +10,13 @@ import {
   entityName,
   isRetry,
 } from '../calls/call.js'
-import { failureOf } from '../calls/failure.js'
-import { withCall } from '../logs/call-log.js'
+import { type Failure, failureOf } from '../calls/failure.js'
 import { CallSearch } from '../logs/call-search.js'
 import { dropped, mapLogs, withRechecks } from '../logs/log-changes.js'
 import { BACKLOG, isBacklogged } from '../logs/log-turn.js'
 import { type EntityRecord, emptyRecord, rowOf } from '../records/entity-record.js'
 import { failedTasksOf, forgetKept } from '../records/kept-tasks.js'
 import {
-  addReceipt,
   discardFinished,
   findOutcome,
   hasChanged,
@@ -34,13 +32,14 @@ import { callLogOf, isReservedLog } from '../records/stored-calls.js'
 import type { EntityRow } from '../stores/entity-store.js'
 import { type Shortage, complete } from '../stores/row-access.js'
 import { SocketOutput } from '../sockets/socket-output.js'
-import { type Identity, Turn, type TurnOwner } from '../turns/turn.js'
-import { isRemembered, outcomeOf } from '../turns/turn-outcome.js'
+import type { Identity } from '../turns/nested-calls.js'
+import { Turn, type TurnOwner } from '../turns/turn.js'
+import { outcomeOf } from '../turns/turn-outcome.js'
 import { POLL_MS } from '../work/wake-scheduler.js'
 import type { StoredTurn, Work, WorkEdit } from '../work/work-host.js'
 import type { Interruptible } from './handoff-guard.js'
 import { JobQueue, MAX_JOBS } from './job-queue.js'
-import { keepIfDropped, keepRestored } from './kept-messages.js'
+import { keepRestored } from './kept-messages.js'
 import {
   type CachedEntity,
   type Job,
@@ -52,6 +51,7 @@ import {
 } from './lane-host.js'
 import type { Lane, QueueEntry, WorkKind } from './lane-scheduler.js'
 import { LaneWaits } from './lane-waits.js'
+import { recordCallId, recordReceipt } from './outcome-records.js'
 import { PendingRewrite } from './rewrites.js'
 import type { Requester, RoomRequests } from './room-requests.js'
 import { StoreOperation } from './store-operation.js'
@@ -477,13 +477,10 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     job.outcome = outcomeOf(turn, record, () => host.isLeaving())
     job.isBulky = (job.call.flags & FLAG.durable) !== 0 && turn.isBulky
     host.measureTurn(job, startedAt, turn.hasTimedOut)
-    if (turn.hasTimedOut) {
-      DEV: invariant(turn.abandonment !== undefined, 'a turn that has timed out to be abandoned')
-      host.reporter.abandoned(job.call, isAlarm, turn.abandonment)
-    }
+    if (turn.end?.kind === 'timedOut') host.reporter.abandoned(job.call, isAlarm, turn.end.reason)
     const refusal =
       (record === this.record ? host.roomRequests?.forTurn(this, job, turn) : undefined) ??
-      (turn.shortage && job.outcome)
+      (turn.end?.kind === 'noRoom' ? job.outcome : undefined)
     if (refusal !== undefined) job.outcome = refusal
     // An alarm or a callback that must wait for room has not failed.
     if (refusal && isRetry(refusal)) this.update(record, storedTurnOf(job)?.withdraw(record))
@@ -497,49 +494,43 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     this.release(job, record)
   }
 
-  /** Writes the effects of a turn and its receipt to the working copy. */
+  /** Writes the effects of a turn and its outcome to the working copy. */
   private apply(job: Job, turn: Turn, record: EntityRecord): void {
-    const { call, outcome } = job
+    const { call, outcome, request } = job
+    const stored = storedTurnOf(job)
+    const isChanged = typeof outcome === 'string' && this.applyEffects(job, turn, record)
+    if (typeof outcome !== 'string' && !isRetry(outcome)) this.reportFailure(job, turn, outcome)
+    if (stored !== undefined) return this.update(record, stored.end(record, turn, outcome))
+    if (isRetry(outcome)) return
+    job.hasChanged = call.step !== '' && (isChanged || turn.mayHaveChangedOthers)
+    const finished = { job, turn, outcome, isChanged }
+    if (recordCallId(this.host, finished)) this.isDirty = true
+    if (!recordReceipt(this.host, finished)) return
+    if (request.kind === 'self') this.update(record, request.turn.written(record))
+    this.isDirty = true
+  }
+
+  /** Writes the effects of a successful turn, and returns whether it has changed the entity. */
+  private applyEffects({ call, request }: Job, turn: Turn, record: EntityRecord): boolean {
     const { tasks } = record
-    const isAlarm = job.request.kind === 'alarm'
-    const hasSucceeded = typeof outcome === 'string'
+    const isAlarm = request.kind === 'alarm'
     const hasEffects =
-      turn.isChanged || turn.alarmAt !== record.alarm?.at || turn.messages || isAlarm
-    const isChanged =
-      hasSucceeded && (turn.applyParts(record) || hasEffects) && this.change(turn, record, isAlarm)
-    if (!hasSucceeded && !isRetry(outcome)) {
-      const event = job.request.kind === 'socket' ? job.request.event : undefined
-      const hasWatcher = event?.method === 'onConnect' && event.connection.receivesError === true
-      // The worker reports an alarm or a callback that it holds back.
-      if (turn.repetition === undefined)
-        this.host.reporter.threw(call, isAlarm, outcome, hasWatcher)
-    }
+      turn.isChanged || turn.alarmAt !== record.alarm?.at || turn.messages !== undefined || isAlarm
+    const isChanged = (turn.applyParts(record) || hasEffects) && this.change(turn, record, isAlarm)
     if (record.tasks !== tasks) {
       const [claimed, resolve] = this.host.work.tasks.claimNew(call.key, tasks, record.tasks)
       record.tasks = claimed
       this.release({ outcome: DONE, resolve }, record)
     }
-    if (!isRetry(outcome) && isRemembered(turn, outcome)) {
-      const { definition } = this.host
-      const finished = { call, outcome, hasChanged: isChanged || turn.mayHaveChangedOthers }
-      const ttlMs = call.inheritedTtlMs ?? definition.callIdTtlMs
-      record.logs = withCall(record.logs, finished, this.host.wallMs(), ttlMs)
-      if (record.state === '') {
-        record.placeholder = turn.placeholder
-        record.version = definition.version
-      }
-      this.isDirty = true
-    }
-    const stored = storedTurnOf(job)
-    if (stored !== undefined) return this.update(record, stored.end(record, turn, outcome))
-    job.hasChanged = call.step !== '' && (isChanged || turn.mayHaveChangedOthers)
-    if (turn.lacksReceipt) return
-    // A call without effects needs a receipt only to stop another attempt from having effects.
-    if (isRetry(outcome) || !(isChanged || turn.steps || call.flags & FLAG.repeated)) return
-    addReceipt(record, call, outcome, this.host.wallMs(), job.hasChanged)
-    keepIfDropped(this.host, record, call, outcome)
-    if (job.request.kind === 'self') this.update(record, job.request.turn.written(record))
-    this.isDirty = true
+    return isChanged
+  }
+
+  private reportFailure({ call, request }: Job, turn: Turn, failure: Failure): void {
+    // The worker reports an alarm or a callback that it holds back.
+    if (turn.nested?.repetition !== undefined) return
+    const event = request.kind === 'socket' ? request.event : undefined
+    const hasWatcher = event?.method === 'onConnect' && event.connection.receivesError === true
+    this.host.reporter.threw(call, request.kind === 'alarm', failure, hasWatcher)
   }
 
   private change(

@@ -1,5 +1,5 @@
 import { textBytes } from '../../base/memory-account.js'
-import { FLAG, MIN_CHARGED_LENGTH, isString } from '../calls/call.js'
+import { FLAG, MIN_CHARGED_LENGTH } from '../calls/call.js'
 import type { Failure } from '../calls/failure.js'
 import { growthOfReceipt } from '../records/receipts.js'
 import { lengthOfCall } from '../logs/call-log.js'
@@ -35,9 +35,9 @@ export interface Growth {
 }
 
 /** Returns whether a turn writes so little that it needs no room while no member is short of memory. */
-export function isSlight({ state, messages, hasParts, call, outcome }: Turn): boolean {
-  if (call.callId !== undefined && !(isString(outcome) && outcome.length < MIN_CHARGED_LENGTH))
-    return false
+export function isSlight({ state, messages, hasParts, call, end }: Turn): boolean {
+  const hasShortResult = end?.kind === 'returned' && end.result.length < MIN_CHARGED_LENGTH
+  if (call.callId !== undefined && !hasShortResult) return false
   return state.length < MIN_CHARGED_LENGTH && messages === undefined && !hasParts
 }
 
@@ -48,7 +48,7 @@ export function growthOf(job: Job, turn: Turn, outcome: string | Failure, hasRow
   if (isRemembered(turn, outcome)) effects = (effects ?? 0) + lengthOfCall(outcome)
   const hasReceipt =
     hasCaller(job.request) &&
-    (effects !== undefined || turn.steps !== undefined || (flags & FLAG.repeated) !== 0)
+    (effects !== undefined || turn.nested !== undefined || (flags & FLAG.repeated) !== 0)
   const bytes = (effects ?? 0) + (hasReceipt ? bytesOfReceipt(turn, outcome) : 0)
   const rowBytes = !hasRow && hasReceipt ? ROW_BYTES + key.length : 0
   return { bytes: bytes + rowBytes, reserveShare: reserveShareOf(job, turn, outcome, effects ?? 0) }
@@ -100,7 +100,7 @@ function reserveShareOf(
     return RESERVE_SHARE.cleanUp
   if (call.flags & FLAG.durable || effectBytes < 0) return RESERVE_SHARE.accepted
   if (effectBytes === 0) {
-    const isNesting = turn.steps !== undefined || call.chain.length > 0
+    const isNesting = turn.nested !== undefined || call.chain.length > 0
     return isNesting ? RESERVE_SHARE.nesting : RESERVE_SHARE.accepted
   }
   const isOngoing = kind === 'alarm' || kind === 'self' || turn.isDestroyed

@@ -49,6 +49,7 @@ export class HostJob implements Job, LeafRun {
   outcome: Outcome = DONE
   isBulky = false
   hasChanged = false
+  lacksReceipt = false
   search: Job['search'] = undefined
   /** The memory that is charged for the arguments. */
   bytes = 0

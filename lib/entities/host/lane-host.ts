@@ -70,6 +70,8 @@ export interface Job extends Waiter {
   isBulky: boolean
   /** See `Attempt.settle`. */
   hasChanged: boolean
+  /** Whether the turn's error is returned without a receipt, for which a full store has no room. */
+  lacksReceipt: boolean
   /** The latest search for the id of the call, if the call has one. */
   search: CallSearch | undefined
   /** Whether the job must not start, because the earlier results for its caller fill the memory. */

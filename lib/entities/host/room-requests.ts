@@ -59,7 +59,7 @@ export class RoomRequests {
     const further = this.request(lane, growthOf(job, turn, refusal, hasRow))
     // The first shortage is the cause. Waiting for other commits would only run the method again.
     if (further !== undefined && !isLastAttempt) return retryOfTurn(turn, shortage)
-    turn.lacksReceipt = further !== undefined
+    job.lacksReceipt = further !== undefined
     return refusal
   }
 

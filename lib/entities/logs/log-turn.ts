@@ -23,7 +23,7 @@ interface Turn {
   readonly record: EntityRecord
   readonly isDestroyed: boolean
   readonly host: { readonly definition: { readonly codec: ValueCodec }; readonly pages: PageStore }
-  isHindered: boolean
+  hinder(): void
   allows(action: string): boolean
   limited<T>(encode: () => T): T
 }
@@ -180,7 +180,7 @@ export class LogTurn implements TurnPart {
   private fail(name: string, cause: unknown): never {
     const problem = `${this.turn.name} cannot read the log "${name}": ${errorMessage(cause)}`
     // A message must wait for its page to be restored, instead of being dropped.
-    this.turn.isHindered = true
+    this.turn.hinder()
     if (!(cause instanceof MissingPageError)) this.storeFailure = problem
     throw new GyreError('BAD_STORE', problem, { cause })
   }

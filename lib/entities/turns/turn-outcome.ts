@@ -13,37 +13,46 @@ const MAX_MESSAGES = 1_024
 
 /** Decides whether a turn that has ended is committed, fails its call, or is repeated. */
 export function outcomeOf(turn: Turn, record: EntityRecord, isLeaving: () => boolean): Outcome {
-  const { call, messages, abandonment } = turn
-  const isDurable = (call.flags & FLAG.durable) !== 0
-  const isMessage = isDurable && (call.flags & FLAG.message) !== 0
-  if (turn.shortage !== undefined) return refusalOfTurn(turn, turn.shortage)
-  if (abandonment !== undefined) return { retry: abandonment, mayHaveRun: true, lost: turn.lost }
+  const { end } = turn
+  DEV: invariant(end !== undefined, 'only a turn that has ended to have an outcome')
+  if (end.kind === 'noRoom') return refusalOfTurn(turn, end.shortage)
+  if (end.kind === 'timedOut') return { retry: end.reason, mayHaveRun: true }
+  if (end.kind === 'interrupted') return { retry: end.reason, mayHaveRun: true, lost: end.lost }
   // The next owner can finish the nested call, so even a method that handled the error is repeated.
-  if (turn.isInterrupted && isLeaving()) {
+  if (turn.nested?.hasMetClosedType && isLeaving()) {
     return { retry: 'the owner left during a nested call', mayHaveRun: true }
   }
   const obstacle = turn.obstacle()
   if (obstacle !== undefined) return { retry: obstacle, mayHaveRun: true }
-  const { outcome } = turn
-  DEV: invariant(outcome !== undefined, 'a turn that was not given up to have an outcome')
-  if (typeof outcome !== 'string') {
-    // Only the method itself may drop a message, and not a shutdown, a limit or a faulty `migrate`.
-    const isRetried = (isDurable && turn.isHindered) || (isMessage && turn.hasExceededLimit)
-    if (isRetried)
-      return { retry: outcome.message, mayHaveRun: true, hasCrashed: turn.hasCrashedOthers }
-    const { message: error } = outcome
-    const problem = isMessage && obstacleToDropping(record.dropped, { ...call, error })
-    if (!problem) return outcome
-    // The sender backs off as for a full store, because quick reruns would delay the healthy calls.
-    const retry = `the method threw "${error}", and ${problem}`
-    return { retry, mayHaveRun: true, isFull: true, isLasting: true }
-  }
-  if (messages === undefined) return outcome
+  if (end.kind === 'returned') return outcomeOfResult(turn, record, end.result)
+  return outcomeOfFailure(turn, record, end.failure)
+}
+
+function outcomeOfFailure(turn: Turn, record: EntityRecord, failure: Failure): Outcome {
+  const { call } = turn
+  const { message: error } = failure
+  const isDurable = (call.flags & FLAG.durable) !== 0
+  const isMessage = isDurable && (call.flags & FLAG.message) !== 0
+  // Only the method itself may drop a message, and not a shutdown, a limit or a faulty `migrate`.
+  if ((isDurable && turn.isHindered) || (isMessage && turn.hasExceededLimit))
+    return { retry: error, mayHaveRun: true, hasCrashed: turn.nested?.hasCrashedOthers === true }
+  const problem = isMessage && obstacleToDropping(record.dropped, { ...call, error })
+  if (!problem) return failure
+  // The sender backs off as for a full store, because quick reruns would delay the healthy calls.
+  const retry = `the method threw "${error}", and ${problem}`
+  return { retry, mayHaveRun: true, isFull: true, isLasting: true }
+}
+
+function outcomeOfResult(turn: Turn, record: EntityRecord, result: string): Outcome {
+  const { call, messages } = turn
+  if (messages === undefined) return result
+  const isDurable = (call.flags & FLAG.durable) !== 0
+  const isMessage = isDurable && (call.flags & FLAG.message) !== 0
   if (!fitsOutbox(messages)) {
     const failure = failureOf(outboxLimitError(turn.name))
     return isMessage ? { retry: failure.message, mayHaveRun: true } : failure
   }
-  if (fitsOutbox([...record.outbox, ...messages], isDurable)) return outcome
+  if (fitsOutbox([...record.outbox, ...messages], isDurable)) return result
   return { retry: "the entity's outbox is full of undelivered messages", mayHaveRun: true }
 }
 
@@ -52,18 +61,19 @@ export function outcomeOf(turn: Turn, record: EntityRecord, isLeaving: () => boo
  * not stem from the method leaves the id unused, so that a repetition can finish the work.
  */
 export function isRemembered(turn: Turn, outcome: string | Failure): boolean {
-  const { call, steps } = turn
+  const { call, end, nested } = turn
   if (call.callId === undefined) return false
   if (typeof outcome === 'string') return true
-  if (outcome !== turn.outcome || isRepetitionError(outcome.properties)) return false
-  return !turn.isHindered || (steps !== undefined && outcome.name !== 'GyreError')
+  const isOfMethod = end?.kind === 'threw' && outcome === end.failure
+  if (!isOfMethod || isRepetitionError(outcome.properties)) return false
+  return !turn.isHindered || (nested !== undefined && outcome.name !== 'GyreError')
 }
 
 /** Returns the outcome of a turn that is rolled back, because the memory store has no room for it. */
 export function refusalOfTurn(turn: Turn, shortage: Shortage): Failure | Retry {
   if (!shortage.isFull || !turn.mayFail) return retryOfTurn(turn, shortage)
-  const { call, steps, effect } = turn
-  const detail = steps === undefined ? '' : ' without its nested calls'
+  const { call, nested, effect } = turn
+  const detail = nested === undefined ? '' : ' without its nested calls'
   const problem = `${turn.name} was rolled back${detail}, because ${shortage.reason}`
   // A stack would show only gyre, and the log of failures would retain it while memory is short.
   const failure: Failure = { name: 'GyreError', code: 'BUSY', message: problem }

@@ -1,27 +1,18 @@
-import { createHash } from 'node:crypto'
-import { CrashLimit, type Process } from '../../base/crash-limit.js'
+import type { Process } from '../../base/crash-limit.js'
 import { GyreError, badOption } from '../../base/error.js'
-import { hash32String } from '../../base/hash.js'
 import { invariant } from '../../base/invariant.js'
 import { formatValue } from '../../base/option-validation.js'
 import { rejectOtherCopy } from '../../base/package-copies.js'
 import {
   type Call,
   DONE,
-  EarlyStartError,
   FLAG,
   MAX_TIME_MS,
-  NoRoomError,
-  OwnerLostError,
   asErrorOfMethod,
   checkKey,
   entityName,
-  isCrashError,
-  isRepetitionError,
-  isUnfinishedCallError,
   repetitionError,
 } from '../calls/call.js'
-import { digestOf } from '../calls/call-id.js'
 import { type Failure, failureOf } from '../calls/failure.js'
 import { type Effect, mayFail } from '../calls/retry-decision.js'
 import { isBulky } from '../calls/floor-sampler.js'
@@ -32,7 +23,6 @@ import {
   construct,
   type EntitySocket,
 } from '../definition/entity.js'
-import type { CallOrigin } from '../client/entity-client.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import type { TurnPart, TurnPartClass } from '../definition/turn-part.js'
 import type { PageStore } from '../logs/page-store.js'
@@ -58,10 +48,9 @@ import type { TurnTracing } from './turn-tracing.js'
 import type { LateChanges } from './late-changes.js'
 import { withMigrationHint } from './migration-hint.js'
 import { fieldsOf, removedFields, withMissingFields, withNewFields } from './missing-fields.js'
+import { NestedCalls, type NestingOwner, type Send, cycleError } from './nested-calls.js'
+import { type TurnEnd, decisiveEnd } from './turn-end.js'
 
-const MAX_CALL_DEPTH = 32
-/** The flags that a call passes on to its nested calls. */
-const INHERITED_FLAGS = FLAG.durable | FLAG.inDoubt | FLAG.cleanUp | FLAG.readOnly | FLAG.scheduled
 /** What `send` returns to code that has outlived its turn. Its methods do nothing. */
 const IGNORING_SENDER = new Proxy(
   {},
@@ -72,19 +61,6 @@ const IGNORING_SENDER = new Proxy(
 export function currentTurn(): Turn | undefined {
   const turn = turns.getStore() as Turn | undefined
   return turn?.hasReturned ? undefined : turn
-}
-
-/** The part of a call's identity that its nested calls inherit. */
-export type Identity = Pick<Call, 'caller' | 'seq' | 'rootFloor' | 'flags' | 'finished'> & {
-  /** See `Attempts.changed`. Only an alarm or a callback has this property. */
-  readonly changed?: ReadonlySet<string>
-}
-
-/** What is known about a nested call before the turn has its identity. */
-interface NestedOrigin extends Pick<CallOrigin, 'step' | 'chain' | 'startedAt'> {
-  readonly target: string
-  callId: string | undefined
-  inheritedTtlMs?: number
 }
 
 /** Connects a turn to the background work that has requested it. */
@@ -111,18 +87,11 @@ export interface TurnServices {
 }
 
 /** The lane in which a turn runs. */
-export interface TurnOwner {
-  /**
-   * Resolves once the state on which the turn is based is committed and known to be current. With
-   * `hasCrashed`, an alarm or a callback also commits that it may have caused a crash.
-   */
-  beforeNestedCall(hasCrashed: boolean): Promise<Identity>
+export interface TurnOwner extends NestingOwner {
   /** Returns why the turn must not make its first nested call, if the store is too full for that. */
   shortageForNesting(): Shortage | undefined
   /** Returns whether the nested calls of the turn may use the room that is kept for clean-ups. */
   isCleanUp(turn: Turn): boolean
-  /** Reports that the turn has started or stopped waiting for nested calls. */
-  nesting(isWaiting: boolean): void
   /** Called once when a turn has ended for which `run` returned false. */
   turnEnded(turn: Turn): void
 }
@@ -136,9 +105,13 @@ export class Turn implements TurnContext, TurnScope {
   readonly call: Call
   readonly endsAt: number
   position = 0
-  /** The encoded result or the error. It is undefined until the method has returned or failed. */
-  outcome: string | Failure | undefined
+  /** It is undefined until the method has returned or failed, or the turn is stopped. */
+  end: TurnEnd | undefined = undefined
+  /** It is undefined if the method has made no nested call. */
+  nested: NestedCalls | undefined = undefined
   hasReturned = false
+  /** Whether the method and its nested calls have finished, or the turn was cancelled. */
+  hasEnded = false
   /** The encoded state after a successful method, which is empty if the entity was destroyed. */
   state = ''
   /** See `EntityRecord.removed`. */
@@ -151,32 +124,6 @@ export class Turn implements TurnContext, TurnScope {
   messages: MessageDraft[] | undefined
   /** What the method has sent to WebSockets. */
   output: SocketOutput | undefined
-  /** The number of nested calls by their target and method. It is undefined if there were none. */
-  steps: Map<string, number> | undefined
-  /** The ids of the nested calls that have changed an entity. It is undefined if there were none. */
-  changed: string[] | undefined
-  /** The error of a nested call that would have repeated a change. The method cannot handle it. */
-  repetition: Error | undefined
-  /** The total length of the encoded results of the nested calls. */
-  private resultLength = 0
-  private hasBulkyCallee = false
-  /** Why the turn was given up before it ended, if it was. */
-  abandonment: string | undefined
-  /** The owner whose crash the caller must count, if that is why the turn was given up. */
-  lost: Process | undefined
-  /** Why a full store has refused a nested call. The turn is then rolled back, whatever the method does. */
-  shortage: Shortage | undefined
-  /** Whether the turn's error is returned without a receipt, for which a full store has no room. */
-  lacksReceipt = false
-  hasTimedOut = false
-  /** Whether the method could not be started, or one of its nested calls had no outcome. */
-  isHindered = false
-  /** Whether a nested call had no outcome because its type has closed on this member. */
-  isInterrupted = false
-  /** Whether a nested call has failed because its owners died. */
-  hasCrashedOthers = false
-  /** Whether the state or a message was too large. */
-  hasExceededLimit = false
   /** The working copy on which the turn is based. The turn and its parts only read it. */
   record!: EntityRecord
   isDestroyed = false
@@ -191,11 +138,9 @@ export class Turn implements TurnContext, TurnScope {
   private initial: unknown
   /** The encoded initial state, if the method has destroyed a stored state and calls must be remembered. */
   private restored: string | undefined
-  private nestedCalls = 0
   private control: AbortController | undefined
-  /** The error that the method's further calls receive, once its effects are certain to be discarded. */
-  private cancellation: GyreError | undefined
-  private hasEnded = false
+  /** Why an error of the turn may not be the method's own decision. See `hinder` and `limited`. */
+  private hindrance: 'unavailable' | 'tooLarge' | undefined = undefined
   private isAsynchronous = false
   private hasReportedLateness = false
   private lastStray: JudgedError | undefined
@@ -236,10 +181,41 @@ export class Turn implements TurnContext, TurnScope {
     return this.hooks === undefined && mayFail(this.call)
   }
 
+  get hasHooks(): boolean {
+    return this.hooks !== undefined
+  }
+
+  get isCleanUp(): boolean {
+    return this.owner.isCleanUp(this)
+  }
+
+  get hasTimedOut(): boolean {
+    return this.end?.kind === 'timedOut'
+  }
+
+  /** Whether the method could not be started, has lacked something, or has made a call without an outcome. */
+  get isHindered(): boolean {
+    return this.hindrance === 'unavailable' || this.nested?.isHindered === true
+  }
+
+  /** Whether the state or a message was too large. */
+  get hasExceededLimit(): boolean {
+    return this.hindrance === 'tooLarge'
+  }
+
+  /** The error that the method's further calls receive, once its effects are certain to be discarded. */
+  get cancellation(): GyreError | undefined {
+    return this.control?.signal.reason
+  }
+
   /** The effect of the turn after a rollback. A method can start other work beside a refused call. */
   get effect(): Effect {
-    if (this.steps !== undefined) return 'unknown'
-    return this.isAsynchronous || this.shortage !== undefined ? 'external' : 'undone'
+    if (this.nested !== undefined) return 'unknown'
+    return this.isAsynchronous || this.end?.kind === 'noRoom' ? 'external' : 'undone'
+  }
+
+  private get isDone(): boolean {
+    return this.hasReturned && !this.nested?.pending
   }
 
   /** Whether the commit of a successful method would change the entity. */
@@ -251,7 +227,7 @@ export class Turn implements TurnContext, TurnScope {
 
   /** A nested call without an outcome may have changed an entity too. */
   get mayHaveChangedOthers(): boolean {
-    return this.changed !== undefined || (this.isHindered && this.steps !== undefined)
+    return this.nested !== undefined && (this.nested.changed.length > 0 || this.isHindered)
   }
 
   /** See `EntityRecord.placeholder`. It is valid if the turn leaves the entity without a state. */
@@ -264,9 +240,7 @@ export class Turn implements TurnContext, TurnScope {
     // Even small receipts add up in an entity that all hosts keep reading.
     const isNestedRead = this.call.step !== '' && !this.isChanged
     if (isNestedRead && isBulky(countSurplusReceipts(this.record, this.call), 0)) return true
-    if (this.steps === undefined) return false
-    const calls = [...this.steps.values()].reduce((sum, count) => sum + count, 0)
-    return this.hasBulkyCallee || isBulky(calls, this.resultLength)
+    return this.nested?.isBulky === true
   }
 
   /** Starts the method. Returns true if the turn has already ended. */
@@ -276,7 +250,7 @@ export class Turn implements TurnContext, TurnScope {
     this.hooks = hooks
     this.record = record
     turns.run(this, Turn.start, this, event)
-    if (this.hasReturned && this.nestedCalls === 0) return (this.hasEnded = true)
+    if (this.isDone) return (this.hasEnded = true)
     this.isAsynchronous = true
     this.host.deadlines.add(this)
     return false
@@ -285,15 +259,36 @@ export class Turn implements TurnContext, TurnScope {
   /** Abandons the turn, because its deadline has passed or the type has closed. */
   expire(): void {
     const problem = `${this.name} did not finish in time, and was rolled back`
-    this.hasTimedOut = true
-    this.abandonment = `${problem}; make the method faster, or increase timeoutMs`
+    const reason = `${problem}; make the method faster, or increase timeoutMs`
+    this.conclude({ kind: 'timedOut', reason })
     this.cancel(new GyreError('DEADLINE', problem))
   }
 
   /** Abandons the turn before its deadline, so that its call is repeated. */
-  interrupt(reason: string): void {
-    this.abandonment = reason
+  interrupt(reason: string, lost?: Process): void {
+    this.conclude({ kind: 'interrupted', reason, lost })
     this.cancel(new GyreError('NOT_OWNER', `${this.name} was rolled back, because ${reason}`))
+  }
+
+  /** Ends a turn that would hold its entity and its place until the store has room. */
+  giveWay(shortage: Shortage): GyreError {
+    const error = new GyreError('BUSY', `${this.name} was rolled back, because ${shortage.reason}`)
+    this.conclude({ kind: 'noRoom', shortage })
+    this.cancel(error)
+    return error
+  }
+
+  /** Notes how the turn ends, unless it has already ended, or a more decisive end is known. */
+  conclude(end: TurnEnd): void {
+    if (!this.hasEnded) this.end = decisiveEnd(this.end, end)
+  }
+
+  /**
+   * Declares that the method has lacked something that may be available later. If the method then
+   * throws, a message is retried instead of dropped, and the id of a call remains unused.
+   */
+  hinder(): void {
+    this.hindrance = 'unavailable'
   }
 
   /** Connections inherit the context of a turn, so a later exception may not be the turn's fault. */
@@ -311,7 +306,9 @@ export class Turn implements TurnContext, TurnScope {
         return reporter.stray(this.call, error, 'and continued')
       }
       reporter.stray(this.call, error, 'and was rolled back')
-      this.outcome = failureOf(asErrorOfMethod(error))
+      // The stray error replaces even an error that the method has thrown.
+      if (this.end?.kind !== 'noRoom')
+        this.end = { kind: 'threw', failure: failureOf(asErrorOfMethod(error)) }
       const problem = `${this.name} left an error unhandled, and was rolled back`
       this.cancel(new GyreError('HANDLER_FAILED', problem, { cause: error }))
     })
@@ -398,126 +395,25 @@ export class Turn implements TurnContext, TurnScope {
    * method does not await it.
    * @throws GyreError `CALL_CYCLE`, `DEADLINE`
    */
-  async nest(
-    target: string,
-    method: string,
-    send: (origin: CallOrigin) => Promise<unknown>,
-    callId?: string,
-  ): Promise<unknown> {
-    const self = entityName(this.host.definition.name, this.key)
-    const chain = [...this.call.chain, self]
-    if (this.cancellation !== undefined) throw this.cancellation
-    if (this.repetition !== undefined) throw this.repetition
+  nest(target: string, method: string, send: Send, callId?: string): Promise<unknown> {
+    const chain = [...this.call.chain, entityName(this.host.definition.name, this.key)]
+    const error = this.cancellation ?? this.nested?.repetition ?? cycleError(chain, target)
+    if (error !== undefined) return Promise.reject(error)
     DEV: invariant(!this.hasEnded, 'a turn that has ended to make no nested call')
-    if (chain.includes(target) || chain.length > MAX_CALL_DEPTH) throw cycleError(chain, target)
-    if (this.steps === undefined) this.shortage ??= this.owner.shortageForNesting()
-    if (this.shortage !== undefined) {
-      // The lane may still be starting this turn.
-      await Promise.resolve()
-      throw this.giveWay(this.shortage)
+    if (this.nested === undefined) {
+      const { end } = this
+      const shortage = end?.kind === 'noRoom' ? end.shortage : this.owner.shortageForNesting()
+      if (shortage !== undefined) return this.refuseToNest(shortage)
+      this.nested = new NestedCalls(this, this.owner, chain)
     }
-    // A repeated turn derives the same step, so its nested calls find their receipts.
-    const steps = (this.steps ??= new Map())
-    const count = (steps.get(`${target}.${method}`) ?? 0) + 1
-    steps.set(`${target}.${method}`, count)
-    const path = JSON.stringify([this.call.step, self, method, count])
-    const step = createHash('sha256').update(path).digest('base64url').slice(0, 16)
-    if (this.nestedCalls++ === 0 && !this.hasEnded) this.owner.nesting(true)
-    let hasFailed = true
-    try {
-      const origin: NestedOrigin = { step, chain, startedAt: this.call.startedAt, target, callId }
-      if (callId === undefined && this.call.callId !== undefined) {
-        // A client's repetition has another `caller` and `seq`, and so would not find the receipts.
-        origin.callId = digestOf([this.call.callId, self, method, count])
-        origin.inheritedTtlMs = this.call.inheritedTtlMs ?? this.host.definition.callIdTtlMs
-      }
-      const result = await outsideTurn(() => this.sendNested(send, origin))
-      hasFailed = false
-      return result
-    } finally {
-      if (hasFailed && this.hasReturned) this.awaitStrayErrors()
-      this.nestedCallEnded()
-    }
+    return this.nested.make(target, method, send, callId)
   }
 
-  /** Ends a turn that would hold its entity and its place until the store has room. */
-  private giveWay(shortage: Shortage): GyreError {
-    const error = new GyreError('BUSY', `${this.name} was rolled back, because ${shortage.reason}`)
-    this.shortage = shortage
-    this.cancel(error)
-    return error
-  }
-
-  /** Prolongs the turn until Node.js has reported the rejections that nothing handles. */
-  private awaitStrayErrors(): void {
-    this.nestedCalls++
-    this.host.deadlines.add({ endsAt: 0, position: 0, expire: () => this.nestedCallEnded() })
-  }
-
-  private nestedCallEnded(): void {
-    DEV: invariant(this.nestedCalls > 0, 'a nested call to end once')
-    if (--this.nestedCalls === 0 && !this.hasEnded) this.owner.nesting(false)
-    this.endIfDone()
-  }
-
-  private async sendNested(
-    send: (origin: CallOrigin) => Promise<unknown>,
-    origin: NestedOrigin,
-    hasCrashed = false,
-  ): Promise<unknown> {
-    const identity = await this.owner.beforeNestedCall(hasCrashed)
-    const { caller, seq, rootFloor, flags, finished, changed } = identity
-    const id = (hash32String(origin.target + origin.step, 0) >>> 0).toString(36)
-    // Nothing repeats the event of a socket or a task's call to `self` once this member has died.
-    const isRepeatable = (flags & FLAG.durable) !== 0 || !(flags & FLAG.message || this.hooks)
-    try {
-      return await send({
-        step: origin.step,
-        chain: origin.chain,
-        startedAt: origin.startedAt,
-        callId: origin.callId,
-        inheritedTtlMs: origin.inheritedTtlMs,
-        caller: this.call.step === '' ? `${caller}>` : caller,
-        seq,
-        floor: rootFloor,
-        rootFloor,
-        finished,
-        crashes: flags & FLAG.crashed ? new CrashLimit(1) : undefined,
-        reportsCrash: isRepeatable && !(flags & FLAG.crashed),
-        flags:
-          FLAG.repeated |
-          (flags & INHERITED_FLAGS) |
-          (changed?.has(id) ? FLAG.readOnly : 0) |
-          (this.owner.isCleanUp(this) ? FLAG.cleanUp : 0) |
-          (this.mayFail ? FLAG.mayFail : 0),
-        endsAt: this.endsAt,
-        onOutcome: (outcome, isCalleeBulky = false, hasChanged = false) => {
-          if (hasChanged) (this.changed ??= []).push(id)
-          if (typeof outcome === 'string') this.resultLength += outcome.length
-          this.hasBulkyCallee ||= isCalleeBulky
-        },
-      })
-    } catch (error) {
-      // If this member was paused, another member may have finished the turn, and the check then fails.
-      if (error instanceof EarlyStartError && !this.hasEnded) {
-        return this.sendNested(send, { ...origin, startedAt: error.startedAt })
-      }
-      if (isRepetitionError(error) && !this.hasEnded)
-        this.outcome = failureOf((this.repetition ??= error))
-      if (error instanceof NoRoomError) throw this.giveWay({ reason: error.message, isFull: true })
-      if (error instanceof OwnerLostError) {
-        // An alarm or a callback has its identity and its count in the record, and can continue.
-        if (identity !== this.call && !this.hasEnded) return this.sendNested(send, origin, true)
-        this.lost = error.lost
-        this.interrupt(error.message)
-        throw this.cancellation
-      }
-      if (!isUnfinishedCallError(error)) throw error
-      this.isHindered = true
-      this.hasCrashedOthers ||= isCrashError(error)
-      this.isInterrupted ||= error.code === 'CLOSED'
-      throw error
-    }
+  private async refuseToNest(shortage: Shortage): Promise<never> {
+    this.conclude({ kind: 'noRoom', shortage })
+    // The lane may still be starting this turn.
+    await Promise.resolve()
+    throw this.giveWay(shortage)
   }
 
   private static start(turn: Turn, event: SocketEvent | undefined): void {
@@ -573,7 +469,7 @@ export class Turn implements TurnContext, TurnScope {
         (error: unknown) => this.rejected(error),
       )
     } catch (error) {
-      this.isHindered = !hasStarted
+      if (!hasStarted) this.hinder()
       this.fail(error)
     }
   }
@@ -594,7 +490,7 @@ export class Turn implements TurnContext, TurnScope {
 
   private fail(error: unknown): void {
     this.hasReturned = true
-    this.outcome ??= this.describe(error)
+    this.end ??= { kind: 'threw', failure: this.describe(error) }
   }
 
   private describe(error: unknown): Failure {
@@ -616,7 +512,7 @@ export class Turn implements TurnContext, TurnScope {
   private succeed(result: unknown): void {
     const { method, flags } = this.call
     this.hasReturned = true
-    if (this.hasEnded || this.repetition !== undefined) return
+    if (this.hasEnded || this.end?.kind === 'repeatedChange') return
     if (this.isDestroyed) this.prepareDestruction()
     else this.state = this.isAsParsed() ? this.before : this.limited(() => this.encodeState())
     this.isChanged = this.state !== this.before
@@ -624,8 +520,9 @@ export class Turn implements TurnContext, TurnScope {
       this.removed = removedFields(this.entity.state, this.initial, this.record.removed)
     if (flags & FLAG.readOnly && this.hasEffects) throw repetitionError(this.name)
     this.host.parsedStates.turnEnded(this.key, this.state, this.isChanged)
-    if (flags & FLAG.message) this.outcome = DONE
-    else this.outcome = this.host.definition.codec.encode(result, method, 'result')
+    const { codec } = this.host.definition
+    const encoded = flags & FLAG.message ? DONE : codec.encode(result, method, 'result')
+    this.end ??= { kind: 'returned', result: encoded }
     if (!this.isDestroyed) this.host.lateChanges.returned(this.call, this.entity, this.state)
   }
 
@@ -659,32 +556,31 @@ export class Turn implements TurnContext, TurnScope {
     try {
       return encode()
     } catch (error) {
-      this.hasExceededLimit ||= (error as GyreError).code === 'MESSAGE_TOO_LARGE'
+      if ((error as GyreError).code === 'MESSAGE_TOO_LARGE') this.hindrance ??= 'tooLarge'
       throw error
     }
   }
 
-  private endIfDone(): void {
-    if (this.hasReturned && this.nestedCalls === 0) this.end()
+  endIfDone(): void {
+    if (this.isDone) this.finish()
   }
 
-  private end(): void {
+  private finish(): void {
     if (this.hasEnded) return
     DEV: invariant(
-      this.cancellation !== undefined || (this.hasReturned && this.nestedCalls === 0),
+      this.cancellation !== undefined || this.isDone,
       'a turn to outlive its method and its nested calls, unless it is cancelled',
     )
     this.hasEnded = true
     this.host.deadlines.delete(this)
-    if (this.nestedCalls > 0) this.owner.nesting(false)
+    if (this.nested?.pending) this.owner.nesting(false)
     outsideTurn(() => this.owner.turnEnded(this))
   }
 
   /** Ends the turn although its method may still be running. The next turn sees the aborted signal. */
   private cancel(error: GyreError): void {
-    this.cancellation = error
     ;(this.control ??= new AbortController()).abort(error)
-    this.end()
+    this.finish()
   }
 
   /** Returns whether the method may still request effects. gyre never throws at late code. */
@@ -696,12 +592,4 @@ export class Turn implements TurnContext, TurnScope {
     }
     return !this.hasReturned
   }
-}
-
-function cycleError(chain: readonly string[], target: string): GyreError {
-  const problem = chain.includes(target)
-    ? 'would deadlock, because each entity waits for the next'
-    : `are nested more than ${MAX_CALL_DEPTH} levels deep`
-  const path = [...chain, target].join(' → ')
-  return new GyreError('CALL_CYCLE', `the calls ${path} ${problem}; use this.send() for one call`)
 }

@@ -2,7 +2,8 @@ import { invariant } from '../../base/invariant.js'
 import { type Call, FLAG, type Outcome, type Retry, isRetry } from '../calls/call.js'
 import type { Ticket } from '../calls/call-sequence.js'
 import type { Failure } from '../calls/failure.js'
-import type { Identity, Turn, TurnHooks } from '../turns/turn.js'
+import type { Identity } from '../turns/nested-calls.js'
+import type { Turn, TurnHooks } from '../turns/turn.js'
 import { type Attempts, afterFailure } from './attempts.js'
 import { afterFurtherCrash } from './crashes.js'
 import type { StoredTurn, Work, WorkHost } from './work-host.js'
@@ -101,14 +102,16 @@ export class TurnAttempt implements StoredTurn {
 
   private conclude(work: Work, turn: Turn, outcome: Outcome): Work | undefined {
     if (typeof outcome === 'string') return void (this.keepsIdentity = false)
-    if (turn.abandonment !== undefined && !turn.hasTimedOut) return this.withdraw(work)
+    if (turn.end?.kind === 'interrupted') return this.withdraw(work)
+    const { nested } = turn
     // If the turn has thrown after a nested call, the receipt of that call could make every retry throw.
-    this.keepsIdentity = isRetry(outcome) || turn.isHindered || turn.steps === undefined
-    this.subject.repetition = turn.repetition
+    this.keepsIdentity = isRetry(outcome) || turn.isHindered || nested === undefined
+    this.subject.repetition = nested?.repetition
+    const changed = [...new Set([...(this.changed ?? []), ...(nested?.changed ?? [])])]
     const next = {
-      ...(turn.changed && { changed: [...new Set([...(this.changed ?? []), ...turn.changed])] }),
+      ...(changed.length > 0 && { changed }),
       ...afterFailure(this.before, this.host.wallMs()),
-      ...(turn.hasCrashedOthers && afterFurtherCrash(this.before, this.host.wallMs())),
+      ...(nested?.hasCrashedOthers && afterFurtherCrash(this.before, this.host.wallMs())),
       ...(!this.keepsIdentity && { caller: undefined, seq: undefined }),
     }
     return this.subject.postpone(work, next, outcome, turn)

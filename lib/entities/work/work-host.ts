@@ -12,7 +12,8 @@ import type { EntityStatistics } from '../reports/entity-statistics.js'
 import type { FailureLog } from '../reports/failure-log.js'
 import type { HostCounters } from '../reports/turn-reporter.js'
 import type { LossDetector } from '../stores/loss-detector.js'
-import type { Identity, Turn, TurnHooks, TurnServices } from '../turns/turn.js'
+import type { Identity } from '../turns/nested-calls.js'
+import type { Turn, TurnHooks, TurnServices } from '../turns/turn.js'
 
 /** The members of a record that contain its pending work. */
 export type Work = Readonly<

@@ -1,4 +1,4 @@
-import { CallSearch, EntityLane, Turn } from '../../../lib/entities/testing.js'
+import { CallSearch, EntityLane, NestedCalls } from '../../../lib/entities/testing.js'
 import { overwrite, type Plant, replace } from './plant.js'
 
 const finds = ['entities-call-ids']
@@ -65,7 +65,7 @@ export const CALL_ID_PLANTS: readonly Plant[] = [
     says: 'the nested calls of a call with an id inherit no id',
     finds,
     plant: () => {
-      return replace(Turn, 'sendNested', (sendNested) => {
+      return replace(NestedCalls, 'send', (sendNested) => {
         return function (send, origin, hasCrashed) {
           overwrite(origin, { callId: undefined })
           return sendNested.call(this, send, origin, hasCrashed)

@@ -45,7 +45,7 @@ export const ENTITY_PLANTS: readonly Plant[] = [
     plant: () => {
       return replace(EntityLane, 'finish', (finish) => {
         return function (turn) {
-          turn.changed = undefined
+          turn.nested?.changed.splice(0)
           finish.call(this, turn)
         }
       })
