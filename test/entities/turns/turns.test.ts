@@ -2,7 +2,9 @@ import assert from 'node:assert'
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { deserialize, serialize } from 'node:v8'
 import t from 'tap'
+import { turnOf } from '../../../lib/entities/definition/entity.js'
 import { Entity, entities, memoryStore } from '../../../lib/entities/index.js'
+import type { Turn } from '../../../lib/entities/turns/turn.js'
 import { GyreError } from '../../../lib/index.js'
 import { errorOf, keyOn, sleep, withMembers } from '../members.js'
 
@@ -259,5 +261,25 @@ t.test('long turns yield to the event loop', async (t) => {
     }
     await Promise.all([things.get('a').run(0), things.get('a').run(1)])
     t.same(order, [0, 'break', 1])
+  })
+})
+
+t.test('a hindered method that throws synchronously keeps its id and its message', async (t) => {
+  await withMembers(1, async (members) => {
+    const [things] = await members.open('things', Scripted)
+    let isFull = true
+    script = (self, action) => {
+      if (action === 'send') return void self.send(things, 'list').run('add')
+      if (!isFull) return ++self.state.count
+      ;(turnOf(self) as Turn).hinder()
+      throw new GyreError('BUSY', 'the list is full')
+    }
+    const add = () => things.get('list', { callId: 'first' }).run('add')
+    t.match(await errorOf(add()), { code: 'BUSY' })
+    await things.get('sender').run('send')
+    await sleep(1_000)
+    isFull = false
+    await sleep(10_000)
+    t.equal(await add(), 2)
   })
 })
