@@ -52,7 +52,7 @@ function accountCounts(cluster: Cluster, types: readonly EntityType[]): Count[] 
 function hostCounts(host: EntityHost): Count[] {
   const { scheduler, work, definition } = host
   const turns = busyEntitiesOf(host).flatMap(({ lane }) => lane!['running']?.turn ?? [])
-  const lenders = turns.filter((turn) => turn['nestedCalls'] > 0)
+  const lenders = turns.filter((turn) => turn.nested?.pending)
   const entities = host['entities']
   const idle = entities['cache'].all().filter(({ lane }) => lane === undefined)
   const { groups, throttles, promotions } = work.tasks.backlog as any
