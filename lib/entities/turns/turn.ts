@@ -208,10 +208,10 @@ export class Turn implements TurnContext, TurnScope {
     return this.control?.signal.reason
   }
 
-  /** The effect of the turn after a rollback. A method can start other work beside a refused call. */
+  /** The effect of the turn after a rollback. */
   get effect(): Effect {
     if (this.nested !== undefined) return 'unknown'
-    return this.isAsynchronous || this.end?.kind === 'noRoom' ? 'external' : 'undone'
+    return this.isAsynchronous ? 'external' : 'undone'
   }
 
   private get isDone(): boolean {
@@ -411,6 +411,8 @@ export class Turn implements TurnContext, TurnScope {
 
   private async refuseToNest(shortage: Shortage): Promise<never> {
     this.conclude({ kind: 'noRoom', shortage })
+    // The method can start other work beside the refused call.
+    this.isAsynchronous = true
     // The lane may still be starting this turn.
     await Promise.resolve()
     throw this.giveWay(shortage)
