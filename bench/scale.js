@@ -52,7 +52,7 @@ export async function benchScale(sizes = {}) {
 function agentsOf(path) {
   return (id, seed) => {
     const seeds = seed === undefined ? [] : ['--seed', seed]
-    const args = [path, 'agent', '--json', '--id', id, ...seeds]
+    const args = [path, 'agent', '--json', '--id', id, '--unencrypted', 'allow', ...seeds]
     return new MemberProcess(id, process.execPath, args, 'ignore')
   }
 }

@@ -17,7 +17,13 @@ const large = Buffer.alloc(LARGE_BYTES)
 
 async function connectGyre({ endpoint }) {
   const keys = process.env.BENCH_KEY
-  const cluster = await joinCluster({ id: 'client', seeds: [endpoint], keys, profile: 'local' })
+  const encryption = keys ? { keys } : { unencrypted: 'allow' }
+  const cluster = await joinCluster({
+    id: 'client',
+    seeds: [endpoint],
+    ...encryption,
+    profile: 'local',
+  })
   const ring = cluster.ring('bench', {
     slots: 64,
     role: 'owner',

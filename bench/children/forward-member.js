@@ -3,7 +3,13 @@ import { loadBuild } from '../entities/build.js'
 
 const { joinCluster } = await loadBuild(process.env.GYRE_BUILD, ['.'])
 const keys = process.env.BENCH_KEY
-const cluster = await joinCluster({ id: 'owner', roles: ['owner'], keys, profile: 'local' })
+const encryption = keys ? { keys } : { unencrypted: 'allow' }
+const cluster = await joinCluster({
+  id: 'owner',
+  roles: ['owner'],
+  ...encryption,
+  profile: 'local',
+})
 const ring = cluster.ring('bench', {
   slots: 64,
   role: 'owner',

@@ -2,8 +2,8 @@
 // sends it a message.
 import { joinCluster } from 'gyre'
 
-const keys = process.argv[2] === '' ? undefined : process.argv[2]
-const cluster = await joinCluster({ id: 'victim', keys })
+const encryption = process.argv[2] === '' ? { unencrypted: 'allow' } : { keys: process.argv[2] }
+const cluster = await joinCluster({ id: 'victim', ...encryption })
 process.on('message', () => {
   const { user, system } = process.cpuUsage()
   process.send({ cpuUs: user + system })

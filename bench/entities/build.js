@@ -7,6 +7,9 @@ const ENTRY_POINTS = ['.', './entities', './postgres', './redis', './sqlite']
 /** The folder of the build in this checkout. */
 export const CURRENT_BUILD = fileURLToPath(new URL('../..', import.meta.url))
 
+/** The keys for members of any build. Releases differ in what they do without keys. */
+export const SHARED_KEYS = Buffer.alloc(32, 'mixed builds').toString('base64')
+
 /** Returns exports of the gyre build in `folder`: by default, those that entities need. */
 export async function loadBuild(folder, entryPoints = ENTRY_POINTS) {
   const { exports, version } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))

@@ -94,8 +94,10 @@ export class Service {
     this.#flags = flags
     this.#hosts = hosts
     const name = `bench-${randomUUID().slice(0, 8)}`
-    const keys = isEncrypted ? randomBytes(32).toString('base64') : undefined
-    this.#options = { system, address, workload, types, keys, cluster: name, type: name }
+    const encryption = isEncrypted
+      ? { keys: randomBytes(32).toString('base64') }
+      : { unencrypted: 'allow' }
+    this.#options = { system, address, workload, types, ...encryption, cluster: name, type: name }
   }
 
   /** Starts the processes. A single process has no seeds, so it does not wait for other members. */

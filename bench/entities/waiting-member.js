@@ -1,7 +1,7 @@
 // Queues tasks behind one that never ends, and prints what the member then reads in one minute.
 import { createRequire } from 'node:module'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { loadBuild } from './build.js'
+import { SHARED_KEYS, loadBuild } from './build.js'
 
 const { system, address, folder, tasks } = JSON.parse(process.argv[2])
 const gyre = await loadBuild(folder)
@@ -55,7 +55,7 @@ store.open = (context) => {
   return table
 }
 
-const cluster = await gyre.joinCluster({ bind: '127.0.0.1:0' })
+const cluster = await gyre.joinCluster({ bind: '127.0.0.1:0', keys: SHARED_KEYS })
 const jobs = gyre.entities(cluster, 'jobs', Job, { store, maxTasks: 1 })
 let started = 0
 await Promise.all(

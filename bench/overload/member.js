@@ -1,5 +1,5 @@
 // A host whose method blocks the event loop for a fixed time, or a caller that offers open-loop load.
-import { loadBuild } from '../entities/build.js'
+import { SHARED_KEYS, loadBuild } from '../entities/build.js'
 import { percentile, sleep } from '../report.js'
 
 const { build, seeds, isHost, methodMs, maxWaitMs } = JSON.parse(process.argv[2])
@@ -19,7 +19,7 @@ class Counter extends Entity {
   }
 }
 
-const cluster = await joinCluster({ bind: '127.0.0.1:0', seeds })
+const cluster = await joinCluster({ bind: '127.0.0.1:0', keys: SHARED_KEYS, seeds })
 cluster.on('fault', () => {})
 const counters = entities(cluster, 'counters', Counter, {
   store: memoryStore(),

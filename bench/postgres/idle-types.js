@@ -1,7 +1,7 @@
 // Prints the live heap in kB that each further idle type takes on a member that owns all its slots.
 // The arguments are the folder of a gyre build and, for PostgreSQL instead of the memory store, a URL.
 import pg from 'pg'
-import { loadBuild } from '../entities/build.js'
+import { SHARED_KEYS, loadBuild } from '../entities/build.js'
 import { sleep } from '../report.js'
 
 const TYPES = 25
@@ -17,7 +17,7 @@ class Counter extends Entity {
   }
 }
 
-const cluster = await joinCluster({ bind: '127.0.0.1:0' })
+const cluster = await joinCluster({ bind: '127.0.0.1:0', keys: SHARED_KEYS })
 const pool = new pg.Pool({ connectionString, max: 1 })
 const store = connectionString
   ? postgresStore({ query: (text, values) => pool.query(text, values) })

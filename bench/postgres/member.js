@@ -1,6 +1,6 @@
 // One application process of the PostgreSQL benchmark. Its argument is the folder of a gyre build.
 import pg from 'pg'
-import { loadBuild } from '../entities/build.js'
+import { SHARED_KEYS, loadBuild } from '../entities/build.js'
 
 const KEYS = 1_000
 const PLACES = 50
@@ -26,7 +26,12 @@ function createStore({ postgresStore }) {
 
 async function openType(name, createClass, { index, seeds }, options) {
   const gyre = await loadBuild(process.argv[2], ['.', './entities', './postgres'])
-  cluster = await gyre.joinCluster({ id: `m${index}`, bind: '127.0.0.1:0', seeds })
+  cluster = await gyre.joinCluster({
+    id: `m${index}`,
+    bind: '127.0.0.1:0',
+    keys: SHARED_KEYS,
+    seeds,
+  })
   const store = createStore(gyre)
   return gyre.entities(cluster, name, createClass(gyre), { store, ...options })
 }

@@ -1,7 +1,7 @@
 // Runs all members of one service. They share a thread, so that the sizes of their batches do not depend
 // on the scheduler. The argument is the folder of a gyre build.
 import pg from 'pg'
-import { loadBuild } from '../entities/build.js'
+import { SHARED_KEYS, loadBuild } from '../entities/build.js'
 import { sleep } from '../report.js'
 import { meter } from './meter.js'
 
@@ -135,7 +135,12 @@ const COMMANDS = {
     const clusters = []
     for (const index of range(MEMBERS)) {
       const seeds = clusters.map(({ self }) => self.endpoint)
-      const cluster = await gyre.joinCluster({ id: `m${index}`, bind: '127.0.0.1:0', seeds })
+      const cluster = await gyre.joinCluster({
+        id: `m${index}`,
+        bind: '127.0.0.1:0',
+        keys: SHARED_KEYS,
+        seeds,
+      })
       const pool = url && new pg.Pool({ connectionString: url, idleTimeoutMillis: 0 })
       const store = pool ? gyre.postgresStore({ pool }) : gyre.memoryStore()
       types.push(gyre.entities(cluster, service.kind, kind.Class, { ...kind.options, store }))

@@ -5,7 +5,7 @@
 // FOLDER is a built checkout of another version, which is measured too. The bad inputs may then cost at most
 // 1.2 times as much as in that version, instead of in a queue without latency.
 import { parseArgs } from 'node:util'
-import { CURRENT_BUILD, loadBuild } from '../entities/build.js'
+import { CURRENT_BUILD, SHARED_KEYS, loadBuild } from '../entities/build.js'
 import { formatNumber, median, printTables, table } from '../report.js'
 
 const ENTRY_POINTS = ['.', './entities', './sim']
@@ -132,7 +132,12 @@ async function cpuPerTask(gyre, groups) {
   const [gate, done] = [new Promise((one) => (open = one)), new Promise((one) => (finish = one))]
   const Job = jobClass(gyre, { work: () => gate, ended: () => --left || finish() })
   const logger = { debug() {}, info() {}, warn() {}, error() {} }
-  const cluster = await gyre.joinCluster({ bind: '127.0.0.1:0', seeds: [], logger })
+  const cluster = await gyre.joinCluster({
+    bind: '127.0.0.1:0',
+    keys: SHARED_KEYS,
+    seeds: [],
+    logger,
+  })
   const jobs = gyre.entities(cluster, 'jobs', Job, {
     store: gyre.memoryStore(),
     maxTasks: 50,

@@ -2,7 +2,7 @@
 // the async context tracking of entities would slow down BullMQ. Its argument is the folder of a build.
 import { existsSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { loadBuild } from '../entities/build.js'
+import { SHARED_KEYS, loadBuild } from '../entities/build.js'
 import { now } from '../entities/history.js'
 import { cpuSeconds } from '../report.js'
 
@@ -61,7 +61,12 @@ async function openGyre({ name, port, concurrency, seeds, timeoutMs }) {
   }
   const client = port && new (await import('ioredis')).Redis({ host: '127.0.0.1', port })
   const evaluate = (script, keys, args) => client.eval(script, keys.length, ...keys, ...args)
-  const cluster = await joinCluster({ cluster: name, bind: '127.0.0.1:0', seeds })
+  const cluster = await joinCluster({
+    cluster: name,
+    bind: '127.0.0.1:0',
+    keys: SHARED_KEYS,
+    seeds,
+  })
   cluster.on('fault', ({ code, message }) => report('fault', { error: `${code}: ${message}` }))
   cluster.on('member', ({ state }) => state === 'faulty' && report('detection'))
   cluster.on('processEnded', () => report('detection'))

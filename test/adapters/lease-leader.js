@@ -1,6 +1,7 @@
 // A member of a `lease` ring with one slot, which reports each moment at which it leads.
 import { Redis } from 'ioredis'
 import pg from 'pg'
+import { SHARED_KEYS } from '../../bench/entities/build.js'
 
 const { build, id, seeds, postgres, redis } = JSON.parse(process.argv[2])
 const load = (path) => import(`${build}/dist/lib/${path}`)
@@ -18,7 +19,10 @@ async function openLeases() {
 
 const { joinCluster } = await load('index.js')
 const leases = await openLeases()
-const cluster = (await joinCluster({ id, bind: '127.0.0.1:0', seeds })).on('fault', ignore)
+const cluster = (await joinCluster({ id, bind: '127.0.0.1:0', keys: SHARED_KEYS, seeds })).on(
+  'fault',
+  ignore,
+)
 const ring = cluster.ring('leader', { slots: 1, mode: 'lease', leases })
 process.on('disconnect', () => process.exit())
 process.send({ endpoint: cluster.self.endpoint })

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import t from 'tap'
 // @ts-expect-error -- The benchmarks have no type declarations.
-import { loadBuild } from '../../bench/entities/build.js'
+import { SHARED_KEYS, loadBuild } from '../../bench/entities/build.js'
 import { until } from '../support/until.js'
 import { built, nameOf, PREVIOUS_RELEASE } from './releases.js'
 
@@ -18,7 +18,11 @@ t.test(`a member with host: false uses the hosts of ${nameOf(PREVIOUS_RELEASE)}`
         return ++this.state
       }
     }
-    const cluster = await gyre.joinCluster({ bind: '127.0.0.1:0', seeds: [...seeds] })
+    const cluster = await gyre.joinCluster({
+      bind: '127.0.0.1:0',
+      keys: SHARED_KEYS,
+      seeds: [...seeds],
+    })
     t.teardown(() => cluster.close())
     seeds.push(cluster.self.endpoint)
     cluster.on('fault', ({ message }: Error) => faults.push(message))

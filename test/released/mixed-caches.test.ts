@@ -1,6 +1,6 @@
 import t from 'tap'
 // @ts-expect-error -- The benchmarks have no type declarations.
-import { loadBuild } from '../../bench/entities/build.js'
+import { SHARED_KEYS, loadBuild } from '../../bench/entities/build.js'
 import { until } from '../support/until.js'
 import { built, nameOf, PREVIOUS_RELEASE } from './releases.js'
 
@@ -13,7 +13,7 @@ t.test(`a cache that is shared with ${nameOf(PREVIOUS_RELEASE)} loses no deletio
   let version = 0
   for (const folder of [OLD, OLD, NEW, NEW]) {
     const { joinCluster, cacheOnRing } = await loadBuild(folder, ['.', './cache'])
-    const cluster = await joinCluster({ bind: '127.0.0.1:0', seeds: [...seeds] })
+    const cluster = await joinCluster({ bind: '127.0.0.1:0', keys: SHARED_KEYS, seeds: [...seeds] })
     t.teardown(() => cluster.close())
     seeds.push(cluster.self.endpoint)
     rings.push(cluster.ring('prices', { slots: 16 }))

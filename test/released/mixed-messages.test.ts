@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { pathToFileURL } from 'node:url'
 import t from 'tap'
+import { SHARED_KEYS } from '../../bench/entities/build.js'
 import * as current from '../../lib/index.js'
 import { until } from '../support/until.js'
 import { PREVIOUS_RELEASE, built } from './releases.js'
@@ -11,7 +12,7 @@ const KEYS = Array.from({ length: 30 }, (_, index) => `feed-${index}`)
 function joiner(t) {
   const [seeds, faults] = [[], []]
   async function join(release, id) {
-    const cluster = await release.joinCluster({ id, seeds: [...seeds] })
+    const cluster = await release.joinCluster({ id, keys: SHARED_KEYS, seeds: [...seeds] })
     t.teardown(() => cluster.close())
     seeds.push(cluster.self.endpoint)
     return cluster.on('fault', ({ message }) => void faults.push(message))

@@ -1,5 +1,6 @@
 import { pathToFileURL } from 'node:url'
 import t, { type Test } from 'tap'
+import { SHARED_KEYS } from '../../bench/entities/build.js'
 import * as current from '../../lib/index.js'
 import { until } from '../support/until.js'
 import { PREVIOUS_RELEASE, built } from './releases.js'
@@ -19,7 +20,7 @@ function service(t: Test) {
   const seen = { created: 0, faults }
   let seeds: string[] = []
   async function join(release: typeof current, id: string): Promise<current.Cluster> {
-    const cluster = await release.joinCluster({ id, seeds })
+    const cluster = await release.joinCluster({ id, keys: SHARED_KEYS, seeds })
     t.teardown(() => cluster.close())
     seeds = [...seeds, cluster.self.endpoint]
     return cluster.on('fault', ({ message }) => void faults.push(message))

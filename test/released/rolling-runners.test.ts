@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 // @ts-expect-error -- The benchmarks have no type declarations.
-import { loadBuild } from '../../bench/entities/build.js'
+import { SHARED_KEYS, loadBuild } from '../../bench/entities/build.js'
 import { until } from '../support/until.js'
 import { built, nameOf, PREVIOUS_RELEASE } from './releases.js'
 
@@ -46,7 +46,7 @@ async function join(folder: string, seeds: string[]) {
       this.state.ends.push(result ?? error?.message)
     }
   }
-  const cluster = await gyre.joinCluster({ bind: '127.0.0.1:0', seeds })
+  const cluster = await gyre.joinCluster({ bind: '127.0.0.1:0', keys: SHARED_KEYS, seeds })
   cluster.on('fault', ({ message }: Error) => t.comment(message))
   const owns = (key: string): boolean => jobs.ring.owned.includes(jobs.ring.slotOf(key))
   const options = {

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 // @ts-expect-error -- The benchmarks have no type declarations.
-import { loadBuild } from '../../bench/entities/build.js'
+import { SHARED_KEYS, loadBuild } from '../../bench/entities/build.js'
 import { until } from '../support/until.js'
 import { built, nameOf, PREVIOUS_RELEASE } from './releases.js'
 
@@ -46,7 +46,7 @@ async function join(folder: string, seeds: string[], faults: string[]) {
       return { ends: this.state.ends, missing: this.state.count - entries.length, misplaced }
     }
   }
-  const cluster = await gyre.joinCluster({ bind: '127.0.0.1:0', seeds })
+  const cluster = await gyre.joinCluster({ bind: '127.0.0.1:0', keys: SHARED_KEYS, seeds })
   cluster.on('fault', ({ code, message }: any) => faults.push(`${code}: ${message}`))
   return {
     cluster,

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import t from 'tap'
 // @ts-expect-error -- The benchmarks have no type declarations.
-import { loadBuild } from '../../bench/entities/build.js'
+import { SHARED_KEYS, loadBuild } from '../../bench/entities/build.js'
 import { SharedStore } from '../support/accounts.js'
 import { until } from '../support/until.js'
 import { built, nameOf, PREVIOUS_RELEASE } from './releases.js'
@@ -16,7 +16,7 @@ async function start(folder: string, seeds: string[], options: object) {
       return ++this.state
     }
   }
-  const cluster = await gyre.joinCluster({ bind: '127.0.0.1:0', seeds })
+  const cluster = await gyre.joinCluster({ bind: '127.0.0.1:0', keys: SHARED_KEYS, seeds })
   const type = gyre.entities(cluster, 'counters', Counter, {
     store: gyre.memoryStore(),
     ring: { slots: 16 },

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 // @ts-expect-error -- The benchmarks have no type declarations.
-import { loadBuild } from '../../bench/entities/build.js'
+import { SHARED_KEYS, loadBuild } from '../../bench/entities/build.js'
 import { SharedStore } from '../support/accounts.js'
 import { until } from '../support/until.js'
 import { built, nameOf, PREVIOUS_RELEASE } from './releases.js'
@@ -35,7 +35,11 @@ t.test(`no run starts again while owners alternate with ${nameOf(PREVIOUS_RELEAS
         return this.state
       }
     }
-    const cluster = await gyre.joinCluster({ bind: '127.0.0.1:0', seeds: [...seeds] })
+    const cluster = await gyre.joinCluster({
+      bind: '127.0.0.1:0',
+      keys: SHARED_KEYS,
+      seeds: [...seeds],
+    })
     t.teardown(() => cluster.close())
     seeds.push(cluster.self.endpoint)
     const options = {

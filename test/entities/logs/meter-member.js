@@ -1,5 +1,5 @@
 // A process that hosts meters with the build in the folder of its first argument.
-import { loadBuild } from '../../../bench/entities/build.js'
+import { SHARED_KEYS, loadBuild } from '../../../bench/entities/build.js'
 import { connect } from '../../../bench/entities/connect.js'
 import { serveCommands } from '../../support/serve-commands.js'
 
@@ -25,7 +25,7 @@ class Meter extends gyre.Entity {
   }
 }
 
-const cluster = await gyre.joinCluster({ bind: '127.0.0.1:0', seeds })
+const cluster = await gyre.joinCluster({ bind: '127.0.0.1:0', keys: SHARED_KEYS, seeds })
 cluster.on('fault', () => {})
 const [store] = connect(gyre, server)
 // With eight slots, the load bound would let one of three members own none.
