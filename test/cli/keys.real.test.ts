@@ -206,7 +206,8 @@ t.test(
       }
     }
     const asking = ask()
-    for (const options of [{}, { keys: first, unencrypted: 'allow' }, { keys: first }] as const) {
+    const plain = { unencrypted: 'allow' } as const
+    for (const options of [plain, { keys: first, ...plain }, { keys: first }]) {
       for (const [i, bind] of seeds.entries()) {
         const old = members.length === 4 ? members.shift() : undefined
         await answer
@@ -226,7 +227,7 @@ t.test(
         ring.handle('echo', ({ body }) => body)
         await ring.settled()
         members.push({ cluster, ring })
-        if (i === 1 && 'unencrypted' in options) {
+        if (i === 1 && 'keys' in options && 'unencrypted' in options) {
           const place = ['--member', cluster.self.endpoint, '--key-file', file('first', first)]
           const listed = await call('keys', 'list', ...place)
           t.match(listed, { code: 1, lines: [/missing on/, /2 of 4 +(m2, m3|m3, m2)$/] })

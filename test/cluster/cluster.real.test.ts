@@ -233,7 +233,7 @@ t.test('Invalid and lost traffic', async (t) => {
   t.test(
     '20,000 random datagrams and malformed connections do not affect the membership',
     async (t) => {
-      const [first, second] = await cluster(t, 2)
+      const [first, second] = await cluster(t, 2, { unencrypted: 'allow' })
       const plain = await bindUdp(parseEndpoint('127.0.0.1:0'))
       t.teardown(() => plain.close())
       // Half of the datagrams get a valid checksum, so that they reach the decoder.

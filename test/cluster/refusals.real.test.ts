@@ -50,12 +50,18 @@ t.test('Rejected options and joins', async (t) => {
   t.test(
     'a member with a different cluster name is rejected, and the cluster is unaffected',
     async (t) => {
-      const one = await join(t, { cluster: 'red' })
-      await t.rejects(join(t, { cluster: 'blue', seeds: [one.self.endpoint] }), {
-        code: 'JOIN_REFUSED',
-        message: /CLUSTER_MISMATCH.*expected the cluster "red", got "blue"/,
-      })
-      t.equal(one.members.length, 1)
+      for (const [unencrypted, message] of [
+        ['allow', /CLUSTER_MISMATCH.*expected the cluster "red", got "blue"/],
+        ['refuse', /another cluster name.*the same cluster option/],
+      ] as const) {
+        const one = await join(t, { cluster: 'red', unencrypted })
+        const seeds = [one.self.endpoint]
+        await t.rejects(join(t, { cluster: 'blue', unencrypted, seeds }), {
+          code: 'JOIN_REFUSED',
+          message,
+        })
+        t.equal(one.members.length, 1)
+      }
     },
   )
 
@@ -141,7 +147,7 @@ t.test('Rejected options and joins', async (t) => {
         stream.send(encodeStream({ answer }))
       },
     })
-    await t.rejects(join(t, { seeds: [endpoint] }), {
+    await t.rejects(join(t, { seeds: [endpoint], unencrypted: 'allow' }), {
       code: 'CLOCK_SKEW',
       message: /36\d days ahead of this member's/,
     })
@@ -161,11 +167,11 @@ t.test('Rejected options and joins', async (t) => {
         stream.send(encodeStream({ answer }))
       },
     })
-    await t.rejects(join(t, { seeds: [refusing.endpoint] }), {
+    await t.rejects(join(t, { seeds: [refusing.endpoint], unencrypted: 'allow' }), {
       code: 'CLOCK_SKEW',
       message: /rejected this member \(CLOCK_SKEW\): its clock is ahead/,
     })
-    const one = await join(t)
+    const one = await join(t, { unencrypted: 'allow' })
     const stream = await peer.connect(parseEndpoint(one.self.endpoint), 1_000)
     const offer = {
       label: 0,

@@ -73,8 +73,8 @@ t.test(
       await sleep(100)
       return payloads !== ''
     })
-    const one = await joinMember(t, { bind: first })
-    const other = await joinMember(t, { bind: second, seeds: [first] })
+    const one = await joinMember(t, { bind: first, unencrypted: 'allow' })
+    const other = await joinMember(t, { bind: second, seeds: [first], unencrypted: 'allow' })
     one.handle('hello', () => Buffer.from('you'))
     await other.request(one.id, 'hello', Buffer.of())
     const hasDatagram = /^\w+\t$/m

@@ -1,5 +1,6 @@
 // Client functions for querying and administering a member from outside the cluster. The gyre
 // command-line tool uses them.
+import { isLoopback } from '../../base/endpoint.js'
 import { GyreError } from '../../base/error.js'
 import { KeyChangeInitiator, type StreamMessage } from '../../membership/conversations/index.js'
 import {
@@ -14,6 +15,7 @@ import {
 import {
   Keyring,
   EncryptedTransport,
+  findUserKey,
   parseKey,
   readRefusal,
 } from '../../network/encryption/index.js'
@@ -36,7 +38,7 @@ const RESPONSE_TIMEOUT_MS = 5_000
 /** The settings that an external client needs to connect to a cluster. */
 export interface OutsideOptions {
   readonly cluster: string
-  /** The encryption keys, or an empty list if the cluster is not encrypted. */
+  /** The encryption keys, or an empty list if the members use the user key or no encryption. */
   readonly keys: readonly string[]
 }
 
@@ -58,7 +60,7 @@ export function askKeyChange(
   const { bytes: key, id } = parseKey(given)
   const op = deed === 'rotate' ? deed : `${deed}-all`
   const change = { op, key, id, force, target: new Uint8Array(0) }
-  return withConnection(member, client, async (stream) => {
+  return connectOnce(member, client, async (stream) => {
     const opener = new KeyChangeInitiator(change, ROTATION_TIMEOUT_MS)
     const refused = await open(stream, opener, (run) => run(0))
     const why = refused?.message ?? opener.refusal
@@ -149,8 +151,29 @@ async function openDatagramTransport(
   client: OutsideOptions,
   bind?: Endpoint,
 ): Promise<Transport> {
-  const bound = await outside(member, client, bind)
-  return client.keys.length === 0 ? new CheckedTransport(bound) : bound
+  const tryKeys = (tried: OutsideOptions): Promise<OutsideOptions> => {
+    return tried === client ? Promise.resolve(client) : askStatus(member, tried).then(() => tried)
+  }
+  const accepted = await withUserKey(member, client, tryKeys).catch(() => client)
+  const bound = await outside(member, accepted, bind)
+  return accepted.keys.length === 0 ? new CheckedTransport(bound) : bound
+}
+
+/**
+ * Calls `run` with the user key if the client has no keys and the member is on loopback. If that member
+ * refuses the user key, it has not seen the request, so `run` is called again without a key.
+ */
+function withUserKey<T>(
+  member: Endpoint,
+  client: OutsideOptions,
+  run: (client: OutsideOptions) => Promise<T>,
+): Promise<T> {
+  const keys = client.keys.length === 0 && isLoopback(member) ? findUserKey() : []
+  if (keys.length === 0) return run(client)
+  return run({ ...client, keys }).catch((error: GyreError) => {
+    if (error.code === 'JOIN_REFUSED') return run(client)
+    throw error
+  })
 }
 
 /** How long to wait for a member to connect back to this client and report the result. */
@@ -189,7 +212,15 @@ export async function askDialBack(
 }
 
 /** Opens a connection to a member, passes it to `run`, and closes it afterwards. */
-async function withConnection<T>(
+function withConnection<T>(
+  member: Endpoint,
+  client: OutsideOptions,
+  run: (stream: Stream) => Promise<T>,
+): Promise<T> {
+  return withUserKey(member, client, (tried) => connectOnce(member, tried, run))
+}
+
+async function connectOnce<T>(
   member: Endpoint,
   client: OutsideOptions,
   run: (stream: Stream) => Promise<T>,

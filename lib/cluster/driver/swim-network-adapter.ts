@@ -26,6 +26,7 @@ import {
   type WireVersions,
 } from '../../membership/core/index.js'
 import type { Runtime } from '../../runtime/index.js'
+import type { KeyRefusal } from '../../network/encryption/index.js'
 import type { Stream, Transport } from '../../network/transport/index.js'
 import { PeerTimeouts } from './peer-timeouts.js'
 import { SwimEventLoop } from './swim-event-loop.js'
@@ -72,6 +73,8 @@ interface SwimNetworkAdapterDeps {
   readonly engineOf?: EngineOf
   /** Whether the member runs in a real process instead of a simulation. */
   readonly isReal?: boolean
+  /** Replaces the description of a peer's refusal of this member's keys. */
+  readonly describeRefusal?: ((refusal: KeyRefusal) => string) | undefined
 }
 
 interface DriverOptions {
@@ -113,18 +116,26 @@ export class SwimNetworkAdapter implements Outbox {
   private acceptor!: StreamAcceptor
   private readonly runtime: Runtime
   private readonly protocol: EngineOptions
+  private readonly describeRefusal: SwimNetworkAdapterDeps['describeRefusal']
   private listener!: DriverListener
   /** Observes every datagram in plaintext. The bytes are valid only during the call. */
   tap: ((sent: boolean, peer: Endpoint, bytes: Uint8Array) => void) | undefined
 
   constructor(
-    { transport, runtime, engineOf = newEngine, isReal = false }: SwimNetworkAdapterDeps,
+    {
+      transport,
+      runtime,
+      engineOf = newEngine,
+      describeRefusal,
+      isReal = false,
+    }: SwimNetworkAdapterDeps,
     options: DriverOptions,
   ) {
     const { protocol, past, ...own } = options
     this.transport = transport
     this.runtime = runtime
     this.protocol = protocol
+    this.describeRefusal = describeRefusal
     const epochSeconds = runtime.epochSeconds()
     // Start above the last saved incarnation even if the clock was set back, or peers would ignore
     // this member's record as outdated. The exception is a saved incarnation that is far in the
@@ -241,7 +252,8 @@ export class SwimNetworkAdapter implements Outbox {
     })
     const refused = await this.lines.dialAndWait(to, opener, keyId)
     if (refused !== undefined) {
-      const { reason, message } = refused
+      const { reason } = refused
+      const message = this.describeRefusal?.(refused) ?? refused.message
       throw new GyreError('JOIN_REFUSED', `${to} rejected this member (${reason}): ${message}`, {
         endpoint: to,
       })

@@ -20,7 +20,8 @@ export function exposureOf(bound: Transport, advertised?: Endpoint): string | un
 
 /** @throws GyreError `BAD_OPTION` if an exposed member has no keys, and does not accept that risk */
 export function rejectWithoutKeys(settings: Settings, exposure: string | undefined): void {
-  if (exposure === undefined || settings.keyring !== undefined || settings.allowsUnencrypted) return
+  const hasKeys = settings.keyring !== undefined && !settings.usesUserKey
+  if (exposure === undefined || hasKeys || settings.allowsUnencrypted) return
   throw new OptionError(
     'keys',
     `an encryption key is required, because this member ${exposure}, where any process could ${RISK};` +

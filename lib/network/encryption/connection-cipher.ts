@@ -30,6 +30,8 @@ export interface ConnectionCipherDeps {
   readonly keyring: Keyring
   /** The cluster name, which is authenticated with every frame. */
   readonly clusterName: Buffer
+  /** Another name that the initiator of an inbound connection may use for the cluster. */
+  readonly otherName?: Buffer | undefined
   readonly random: () => number
 }
 
@@ -56,6 +58,7 @@ export class ConnectionCipher {
   private sessionKeys: Readonly<Record<'initiator' | 'responder', Buffer>> | undefined
   /** Derives a key from both salts, so that the key belongs to this connection. */
   private deriveSessionKey: ((purpose: string) => Buffer) | undefined
+  private clusterName: Buffer
   private readonly deps: ConnectionCipherDeps
   private readonly offersRecords: boolean
 
@@ -65,6 +68,7 @@ export class ConnectionCipher {
    */
   constructor(deps: ConnectionCipherDeps, keyId: string | undefined, offersRecords: boolean) {
     this.deps = deps
+    this.clusterName = deps.clusterName
     this.offersRecords = offersRecords
     this.isInitiator = keyId !== undefined
     if (keyId !== undefined) this.key = deps.keyring.find(keyId)
@@ -113,7 +117,12 @@ export class ConnectionCipher {
     const head = frame.subarray(0, isFirst ? HELLO_BYTES : 1)
     const params = { key, nonce: nonceOf(this.received), context: this.contextOf(head) }
     const plaintext = decrypt(params, head.length, frame)
-    if (plaintext === undefined) return undefined
+    if (plaintext === undefined) {
+      const { otherName = this.clusterName } = this.deps
+      if (!isFirst || this.isInitiator || otherName === this.clusterName) return undefined
+      this.clusterName = otherName
+      return this.decrypt(frame)
+    }
     this.received++
     return frame[0] === RECORD ? splitMessages(plaintext)?.map(withOwnMemory) : [plaintext]
   }
@@ -126,7 +135,7 @@ export class ConnectionCipher {
 
   /** Returns the additional authenticated data of a frame. */
   private contextOf(head: Uint8Array): Buffer {
-    return Buffer.concat([head, this.deps.clusterName])
+    return Buffer.concat([head, this.clusterName])
   }
 
   /**

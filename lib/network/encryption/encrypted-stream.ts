@@ -45,6 +45,8 @@ export interface EncryptedStreamDeps extends ConnectionCipherDeps {
   readonly allowsRecords?: boolean | undefined
   /** Called for each frame that is dropped, so that the transport can count it. */
   readonly onDropped: (why: DropReason) => void
+  /** Called with the first frame of an inbound connection that is refused because it is in plaintext. */
+  readonly onPlaintext?: ((frame: Uint8Array) => void) | undefined
   /**
    * Records the salt of an inbound connection. Returns false if the salt was seen before, which
    * indicates a replay.
@@ -190,8 +192,10 @@ export class EncryptedStream implements Stream {
     const message = cipher.decrypt(frame)?.[0]
     if (message === undefined) {
       onDropped(isPlaintext(frame) ? 'unsealed' : 'key')
-      if (!cipher.isInitiator && isFirst)
+      if (!cipher.isInitiator && isFirst) {
         inner.send(refusal(isPlaintext(frame) ? UNSEALED : UNKNOWN_KEY))
+        if (isPlaintext(frame)) this.deps.onPlaintext?.(frame)
+      }
     } else if (isFirst && this.isReplay()) onDropped('replay')
     else return isFirst ? this.finishHandshake(message) : message
     inner.close()

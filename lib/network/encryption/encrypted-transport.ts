@@ -40,6 +40,8 @@ interface EncryptedTransportDeps {
   readonly runtime: CipherRuntime
   /** The cluster name, which is authenticated with every message. */
   readonly cluster: string
+  /** See `ConnectionCipherDeps.otherName`. */
+  readonly otherName?: string | undefined
   /**
    * If set, the transport also communicates in plaintext with peers that have no keys. `checksums`
    * specifies whether plaintext datagrams carry a checksum.
@@ -59,6 +61,8 @@ interface EncryptedTransportDeps {
  */
 export class EncryptedTransport implements Transport {
   readonly failures: TransportFailures
+  /** See `EncryptedStreamDeps.onPlaintext`. */
+  onPlaintext: ((frame: Uint8Array) => void) | undefined
   private readonly deps: EncryptedTransportDeps
   private readonly name: Buffer
   private readonly cipher: DatagramCipher
@@ -134,7 +138,7 @@ export class EncryptedTransport implements Transport {
    */
   private wrap(inner: Stream, keyId: string | undefined, clear?: PlaintextFallback): Stream {
     const { name } = this
-    const { keyring, runtime, allowsRecords } = this.deps
+    const { keyring, runtime, allowsRecords, otherName } = this.deps
     const random = (): number => runtime.random()
     const refused = (why: DropReason): void => this.countDrop(why)
     const isNew = (salt: string): boolean => this.salts.record(salt)
@@ -144,6 +148,8 @@ export class EncryptedTransport implements Transport {
         allowsRecords,
         keyring,
         clusterName: name,
+        otherName: otherName === undefined ? undefined : Buffer.from(otherName),
+        onPlaintext: this.onPlaintext,
         random,
         onDropped: refused,
         recordSalt: isNew,

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { newKey } from '../../../lib/index.js'
 import { BLOCKS } from '../../docs/blocks.js'
 import { freePort } from '../../support/free-port.js'
 import { until } from '../../support/until.js'
@@ -66,6 +67,7 @@ export class WorkerService {
     this.port = await freePort()
     do this.metricsPort = await freePort()
     while (this.metricsPort === this.port)
+    writeFileSync(join(this.dir, 'cluster.key'), newKey(), { mode: 0o600 })
     mkdirSync(join(this.dir, 'node_modules'))
     symlinkSync(process.cwd(), join(this.dir, 'node_modules/gyre'))
     symlinkSync(resolve('node_modules/prom-client'), join(this.dir, 'node_modules/prom-client'))

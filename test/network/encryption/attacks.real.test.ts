@@ -39,7 +39,8 @@ async function members(
   for (let i = 0; i < 3; i++) {
     const seeds = all.map(({ self }) => self.endpoint)
     const own = { id: `m${i}`, seeds, profile: 'local' as const, identity: newIdentity() }
-    all.push(await joinCluster({ ...own, ...options }))
+    const unencrypted = options.keys === undefined ? 'allow' : 'refuse'
+    all.push(await joinCluster({ ...own, unencrypted, ...options }))
   }
   t.teardown(() => Promise.all(all.map((one) => one.close())))
   await until(() => all.every((one) => one.members.length === 3))
@@ -184,7 +185,7 @@ t.test('traffic from another cluster on the same addresses is rejected', async (
   )
   await until(() => all[0].stats.droppedLabel > 0)
   const seeds = [all[0].self.endpoint]
-  await t.rejects(joinCluster({ cluster: 'another', seeds, profile: 'local' }), {
+  await t.rejects(joinCluster({ cluster: 'another', seeds, unencrypted: 'allow' }), {
     code: 'JOIN_REFUSED',
     message: /CLUSTER_MISMATCH/,
   })

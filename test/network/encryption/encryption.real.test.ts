@@ -58,10 +58,10 @@ t.test('An encrypted cluster', async (t) => {
     const refused = (options: ClusterOptions, message: RegExp): Promise<unknown> =>
       t.rejects(join(t, { seeds, ...options }), { code: 'JOIN_REFUSED', message })
     await refused({ keys: newKey() }, /UNKNOWN_KEY.*no matching encryption key/)
-    await refused({}, /UNSEALED.*the keys option/)
+    await refused({ unencrypted: 'allow' }, /UNSEALED.*the keys option/)
     t.equal(first.stats.droppedKey, 1)
     t.equal(first.stats.droppedUnsealed, 1)
-    const plain = await join(t, { id: 'plain' })
+    const plain = await join(t, { id: 'plain', unencrypted: 'allow' })
     await refused({ keys: newKey(), seeds: [plain.self.endpoint] }, /NOT_SEALED/)
     t.equal(first.members.length, 2)
     t.equal(plain.members.length, 1)
@@ -255,7 +255,7 @@ t.test('Key rotation', async (t) => {
   t.test('requires a hello message, the right target and enabled encryption', async (t) => {
     const key = newKey()
     const [member] = await encryptedCluster(t, 2, key)
-    const plain = await join(t, { id: 'plain' })
+    const plain = await join(t, { id: 'plain', unencrypted: 'allow' })
     const bound = await bindUdp(parseEndpoint('127.0.0.1:0'))
     const client = new EncryptedTransport({
       inner: bound,
