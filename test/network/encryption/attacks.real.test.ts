@@ -199,7 +199,7 @@ t.test('a member with a wrong or missing encryption key cannot join', async (t) 
     code: 'JOIN_REFUSED',
     message: /UNKNOWN_KEY/,
   })
-  await t.rejects(joinCluster({ seeds, profile: 'local' }), {
+  await t.rejects(joinCluster({ seeds, unencrypted: 'allow' }), {
     code: 'JOIN_REFUSED',
     message: /UNSEALED/,
   })
