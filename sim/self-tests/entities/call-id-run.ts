@@ -3,35 +3,32 @@ import { others } from '../../plans/plan.js'
 import type { SimulatedWorld } from '../../simulate/world/simulated-world.js'
 import { oneOf } from './workload.js'
 import { CallLedger, type Request } from './call-ids/call-ledger.js'
-import { METER_NODES, MeterService, type StoreKind } from './call-ids/meter-service.js'
+import { METER_NODES, MeterService } from './call-ids/meter-service.js'
+import {
+  type HostEvent,
+  HostEvents,
+  RECOVERY_MS,
+  type StoreKind,
+  inRandomOrder,
+} from './host-events.js'
 
 const NODES = others(METER_NODES, [])
 const [METERS, WALLETS] = [['meter-0'], ['wallet-0', 'wallet-1']]
 const CLIENTS = 4
-const RECOVERY_MS = 120_000
 /** The errors after which a client repeats its request. */
 const TRANSIENT_CODES: readonly unknown[] = ['DEADLINE', 'CALL_LOST', 'BUSY', 'CLOSED']
-
-type Event = 'kill' | 'partition' | 'deploy' | 'full restart'
 
 /** The plan for one seed of `entities-call-ids`. */
 export interface CallIdPlan {
   readonly store: StoreKind
-  readonly events: readonly Event[]
+  readonly events: readonly HostEvent[]
 }
 
 /** Each run has every event that its store survives, in a random order. */
 function randomPlan(): CallIdPlan {
   const store = oneOf<StoreKind>(['database', 'database', 'memory'])
-  const events: Event[] = []
-  for (const event of [
-    'kill',
-    'partition',
-    'deploy',
-    store === 'memory' ? 'kill' : 'full restart',
-  ] as const)
-    events.splice(Math.floor((events.length + 1) * Math.random()), 0, event)
-  return { store, events }
+  const last = store === 'memory' ? 'kill' : 'full restart'
+  return { store, events: inRandomOrder(['kill', 'partition', 'deploy', last]) }
 }
 
 /** Lets impatient clients send each request to several members, and repeat old requests, during faults. */
@@ -39,6 +36,7 @@ export class CallIdRun {
   readonly service: MeterService
   private readonly world: SimulatedWorld
   private readonly plan: CallIdPlan
+  private readonly events: HostEvents<MeterService['processes'][number]>
   private readonly ledger = new CallLedger()
   private isOver = false
 
@@ -46,12 +44,13 @@ export class CallIdRun {
     this.world = world
     this.plan = plan
     this.service = new MeterService(plan.store, () => NODES.map((at) => world.node(at).endpoint))
+    this.events = new HostEvents(world, NODES, plan.store, this.service.processes)
   }
 
   /** @throws Error if a guarantee is violated */
   async run(): Promise<void> {
     const { world, ledger } = this
-    await this.recovered()
+    await this.events.recovered()
     await Promise.all([this.disturb(), ...others(CLIENTS, []).map(() => this.runClient())])
     await Promise.all(ledger.requests.map((request) => this.insist(request)))
     for (const key of [...METERS, ...WALLETS])
@@ -62,43 +61,8 @@ export class CallIdRun {
   }
 
   private async disturb(): Promise<void> {
-    for (const event of this.plan.events) {
-      await this.world.sleep(1_000 + 4_000 * Math.random())
-      await this.play(event)
-      await this.recovered()
-    }
+    await this.events.playAll(this.plan.events)
     this.isOver = true
-  }
-
-  private async play(event: Event): Promise<void> {
-    const { world } = this
-    const victim = oneOf(NODES)
-    if (event === 'deploy') {
-      for (const index of NODES) {
-        await world.node(index).run(() => world.node(index).cluster?.leave())
-        world.start(index)
-        await this.recovered()
-      }
-    } else if (event === 'partition') {
-      const heal = world.partition([[victim], others(METER_NODES, [victim])])
-      await world.sleep(20_000 * Math.random())
-      heal()
-    } else {
-      const victims = event === 'kill' ? [victim] : NODES
-      for (const index of victims) world.kill(index)
-      await world.sleep(8_000 * Math.random())
-      for (const index of victims) world.start(index)
-    }
-  }
-
-  private async recovered(): Promise<void> {
-    const isReady = (index: number): boolean => {
-      const cluster = this.processAt(index)?.cluster
-      return cluster?.members.length === METER_NODES && cluster.readiness().ready
-    }
-    await this.world.until(() => NODES.every(isReady), RECOVERY_MS)
-    // The memory store survives a second fault only once it has restored its copies.
-    if (this.plan.store === 'memory') await this.world.sleep(5_000)
   }
 
   private async runClient(): Promise<void> {
@@ -129,7 +93,7 @@ export class CallIdRun {
   private async attempt(request: Request): Promise<boolean> {
     const { id: callId, key, method, counter = '' } = request
     const index = oneOf(NODES)
-    const stub = this.processAt(index)?.meters.get(key, { callId })
+    const stub = this.events.processAt(index)?.meters.get(key, { callId })
     if (stub === undefined) return false
     const outcome = await this.world
       .node(index)
@@ -141,11 +105,6 @@ export class CallIdRun {
       this.world.fail(error)
     }
     return outcome !== undefined
-  }
-
-  private processAt(index: number): MeterService['processes'][number] | undefined {
-    const [node, process] = [this.world.node(index), this.service.processes[index]]
-    return node.up && node.cluster === process?.cluster ? process : undefined
   }
 }
 

@@ -1,13 +1,12 @@
 import { type Entities, Entity, entities, memoryStore } from '../../../../lib/entities/index.js'
 import type { SimulatedNode } from '../../../simulate/world/simulated-node.js'
+import type { StoreKind } from '../host-events.js'
 
 export const METER_NODES = 3
 /** Each result fills a page, so that a short run builds several levels of the index. */
 const RESULT_LENGTH = 2_048
 /** How long a method stays uncommitted after its nested call, so that faults hit that time. */
 const LINGER_MS = 400
-
-export type StoreKind = 'database' | 'memory'
 
 interface Env {
   readonly node: SimulatedNode
