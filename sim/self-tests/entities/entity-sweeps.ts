@@ -19,6 +19,8 @@ import {
 import { IsolationRun } from './isolation/isolation-run.js'
 import { ISOLATION_NODES } from './isolation/subject-service.js'
 import { MEMORY_NODES, MemoryRun } from './memory/memory-run.js'
+import { type OrderPlan, OrderRun } from './order-run.js'
+import { SHOP_NODES } from './orders/shop-service.js'
 import { OVERLOAD_CASES, overloadPlan } from './overload/overload-plan.js'
 import { OVERLOAD_NODES, OverloadRun } from './overload/overload-run.js'
 import { PROCEDURE_CASES, type ProcedurePlan, procedurePlan } from './procedure-plan.js'
@@ -156,6 +158,15 @@ export function callIdCheck(plan?: CallIdPlan): NamedSimulation {
   )
 }
 
+/** Returns the check of repeated turns, with this plan or with a random plan. */
+export function orderCheck(plan?: OrderPlan): NamedSimulation {
+  return shipped(
+    'methods that branch, compensate and compete conserve money, unless they fail with CALL_LOST',
+    { nodes: SHOP_NODES, limitMs: HOUR_MS },
+    (world) => new OrderRun(world, plan),
+  )
+}
+
 const OVERLOAD: NamedSimulation = {
   says: `an overloaded type keeps serving at capacity, says so, and recovers (seeds 1 to ${OVERLOAD_CASES})`,
   options: { nodes: OVERLOAD_NODES, checks: false },
@@ -192,6 +203,7 @@ export const ENTITY_SWEEPS: ReadonlyMap<string, NamedSimulation> = new Map([
   ['entities-interruptions', interruptionCheck()],
   ['entities-departures', departureCheck()],
   ['entities-call-ids', callIdCheck()],
+  ['entities-orders', orderCheck()],
   ['entities-overload', OVERLOAD],
   ['entities-memory', MEMORY],
   ['entities-isolation', isolationCheck(isolationPlan)],
