@@ -93,7 +93,8 @@ export function decide(cause: Cause, role: Role): Action {
 }
 
 export function paceOf({ cause, effect }: Refusal): Pace {
-  if (effect === 'unknown' && cause !== 'interrupted') return 'rerun'
+  // Whatever the cause, a method that has awaited something may have changed another system.
+  if ((effect === 'unknown' || effect === 'external') && cause !== 'interrupted') return 'rerun'
   if (cause === 'keyFull' || cause === 'ownerFull') return 'overload'
   return cause === 'storeFull' || cause === 'unavailable' ? 'lasting' : 'brief'
 }

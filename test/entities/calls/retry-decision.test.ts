@@ -68,13 +68,18 @@ t.test('the effect is the strongest that the fields permit', async (t) => {
   }
 })
 
-t.test('a method that has run without an outcome is repeated slowly', async (t) => {
-  const isSlow = REFUSALS.filter((refusal) => paceOf(refusal) === 'rerun')
-  t.same(
-    isSlow,
-    REFUSALS.filter(({ cause, effect }) => effect === 'unknown' && cause !== 'interrupted'),
-  )
-})
+t.test(
+  'a method that may have changed something without an outcome is repeated slowly',
+  async (t) => {
+    const isSlow = REFUSALS.filter((refusal) => paceOf(refusal) === 'rerun')
+    t.same(
+      isSlow,
+      REFUSALS.filter(
+        ({ cause, effect }) => ['external', 'unknown'].includes(effect) && cause !== 'interrupted',
+      ),
+    )
+  },
+)
 
 t.test('a call that may have run is never harmless again', async (t) => {
   const harmless = EFFECTS.filter((effect) => hadNoEffect({ flags: 0 }, effect))
