@@ -36,6 +36,12 @@ export const FLAG = {
   readOnly: 512,
   /** The call is nested in an alarm or a callback, which has no caller that could handle `CALL_LOST`. */
   scheduled: 1_024,
+  /** The call belongs to work whose earlier attempt has failed, so it renews an id that the entity remembers. */
+  retried: 2_048,
+  /** An earlier attempt of the work may have used an id that has expired since, so an unknown id is refused. */
+  late: 4_096,
+  /** The call only renews its id, and never runs. */
+  renewal: 8_192,
 } as const
 
 /** One attempt to call a method of an entity. `caller`, `seq` and `step` identify the call. */

@@ -21,6 +21,8 @@ export interface Failure {
   readonly properties?: Readonly<Record<string, unknown>> | undefined
   /** Set only by an owner that has refused an outermost call. Such a failure is never stored. */
   readonly hadNoEffect?: true | undefined
+  /** The encoded form of `GyreError.firstResult`. Such a failure is never stored. */
+  readonly firstResult?: string | undefined
 }
 
 /** Describes any thrown value. This function never throws. */

@@ -403,6 +403,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     if (request.kind === 'edit') return this.applyEdit(job, record, request.edit(record))
     if (job.search?.outcome !== undefined) {
       job.hasChanged = job.search.hasChanged
+      if (job.search.renew()) this.isDirty = true
       return this.repeat(job, record, job.search.outcome)
     }
     const known = hasCaller(request) ? findOutcome(record, call) : undefined

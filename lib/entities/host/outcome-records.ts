@@ -1,4 +1,5 @@
 import { FLAG } from '../calls/call.js'
+import { errorTtlOf } from '../calls/call-id.js'
 import type { Failure } from '../calls/failure.js'
 import { withCall } from '../logs/call-log.js'
 import { addReceipt } from '../records/receipts.js'
@@ -25,7 +26,9 @@ export function recordCallId(host: LaneHost, { turn, outcome, isChanged }: Finis
   const { call, record } = turn
   const { definition } = host
   const finished = { call, outcome, hasChanged: isChanged || turn.mayHaveChangedOthers }
-  const ttlMs = call.inheritedTtlMs ?? definition.callIdTtlMs
+  // Another run of a method with nested calls would receive their old results.
+  const isBrief = typeof outcome !== 'string' && turn.nested === undefined
+  const ttlMs = call.inheritedTtlMs ?? (isBrief ? errorTtlOf(definition) : definition.callIdTtlMs)
   record.logs = withCall(record.logs, finished, host.wallMs(), ttlMs)
   if (record.state === '') {
     record.placeholder = turn.placeholder

@@ -1,5 +1,5 @@
 import { hash32String } from '../../base/hash.js'
-import { CALL_ID_LENGTH } from '../calls/call-id.js'
+import { CALL_ID_LENGTH, RENEWAL_MS } from '../calls/call-id.js'
 import { type Call, entityName } from '../calls/call.js'
 import { type Failure, withoutStacks } from '../calls/failure.js'
 import { OTHER_ARGUMENTS } from '../records/receipts.js'
@@ -32,13 +32,29 @@ const REQUEST_AT = ID_AT + CALL_ID_LENGTH
 const EXPIRY_AT = REQUEST_AT + 7
 const KIND_AT = EXPIRY_AT + 9
 const OUTCOME_AT = KIND_AT + 1
-/** A `read` is a nested call that has inherited its id and changed no entity. It may run again with other arguments. */
-const KIND = { call: ':', read: '?' } as const
+/** Release 0.9.0 treats every kind except `read` as `call`. */
+const KIND = {
+  call: ':',
+  /** A nested call that has inherited its id and changed no entity. It may run again with other arguments. */
+  read: '?',
+  /** Any other call that has failed and changed no entity. It is not renewed, so that a retry can succeed. */
+  harmless: ';',
+  /** A copy that outlives the entries around it. It moves to the end of the log when those have expired. */
+  renewed: '+',
+} as const
 /** Precedes an error. No encoded value starts with this character. */
 const FAILURE_MARK = '!'
 /** Expired entries stay for this share of their lifetime, so that one write removes many of them. */
 const TRIM_DELAY_SHARE = 1 / 24
 const MAX_REMOVED_PAGES = 2 * CALL_PAGES_PER_ROUND
+/** The length of the moved entries from which a removal leaves the next page for the next round. */
+const MAX_MOVED_LENGTH = CALL_PAGES_PER_ROUND * CALL_PAGE_LENGTH
+/** A renewed entry moves at most once in this time, or in `callIdTtlMs` if that is longer. */
+const MIN_MOVE_INTERVAL_MS = 3_600_000
+/** A renewal lasts this much longer than it must, so that the following retries need not write. */
+const RENEWAL_SLACK_MS = 7 * 86_400_000
+/** The most trailing arguments that may have been undefined in the first call, and be absent in a repetition. */
+const MAX_ABSENT_ARGUMENTS = 8
 
 /** What an entity remembers about a call that has an id. */
 interface FinishedCall {
@@ -55,9 +71,38 @@ export function withCall(
   ttlMs: number,
 ): StoredLogs {
   const expiresAt = Math.ceil(wallMs) + ttlMs
-  const expiry = inBase36(expiresAt, KIND_AT - EXPIRY_AT)
-  const kind = call.inheritedTtlMs === undefined || hasChanged ? KIND.call : KIND.read
-  const entry = [CODEC_MARK, call.callId, requestOf(call), expiry, kind, textOf(outcome)].join('')
+  const ownKind = typeof outcome === 'string' ? KIND.call : KIND.harmless
+  const kind = hasChanged ? KIND.call : call.inheritedTtlMs === undefined ? ownKind : KIND.read
+  const head = CODEC_MARK + call.callId + requestOf(call.method, call.args)
+  return withEntry(logs, entryOf(head, expiresAt, kind, textOf(outcome)), expiresAt, ttlMs)
+}
+
+/** Returns the logs with a lasting copy of an entry, or undefined if the entry needs none. */
+export function withRenewal(
+  logs: StoredLogs | undefined,
+  entry: string,
+  wallMs: number,
+  ttlMs: number,
+): StoredLogs | undefined {
+  const neededUntil = Math.ceil(wallMs) + RENEWAL_MS + ttlMs
+  if (isRead(entry) || entry[KIND_AT] === KIND.harmless || expiryOf(entry) >= neededUntil)
+    return undefined
+  const expiresAt = neededUntil + RENEWAL_SLACK_MS
+  const copy = entryOf(entry.slice(0, EXPIRY_AT), expiresAt, KIND.renewed, entry.slice(OUTCOME_AT))
+  return withEntry(logs, copy, expiresAt, ttlMs)
+}
+
+/** `head` is the part that precedes the expiry time. */
+function entryOf(head: string, expiresAt: number, kind: string, text: string): string {
+  return [head, inBase36(expiresAt, KIND_AT - EXPIRY_AT), kind, text].join('')
+}
+
+function withEntry(
+  logs: StoredLogs | undefined,
+  entry: string,
+  expiresAt: number,
+  ttlMs: number,
+): StoredLogs {
   const log = callLogOf(logs) ?? {
     ...(logs?.[CALLS] ?? emptyLog()),
     expiresAt,
@@ -80,7 +125,7 @@ export function idOf(entry: string): string {
   return entry.slice(ID_AT, REQUEST_AT)
 }
 
-/** An id that has expired can be used again, so a log can contain an id several times. */
+/** Returns the newest live entry. An id can be renewed or used again, so a log can contain it several times. */
 export function findEntry(
   entries: readonly string[],
   call: Call,
@@ -88,12 +133,17 @@ export function findEntry(
 ): string | undefined {
   const callId = call.callId as string
   const first = callId.charCodeAt(0)
-  for (let at = 0; at < entries.length; at++) {
+  for (let at = entries.length - 1; at >= 0; at--) {
     const entry = entries[at]
     if (entry.charCodeAt(ID_AT) !== first || !entry.startsWith(callId, ID_AT)) continue
     if (expiryOf(entry) > wallMs && (!isRead(entry) || hasRequest(entry, call))) return entry
   }
   return undefined
+}
+
+/** A call runs only if its id has no live entry, so the entries before that of a run have expired. */
+export function hasRunIn(entries: readonly string[], callId: string): boolean {
+  return entries.some((one) => one.startsWith(callId, ID_AT) && !isRead(one) && !isRenewed(one))
 }
 
 export function isRead(entry: string): boolean {
@@ -102,17 +152,24 @@ export function isRead(entry: string): boolean {
 
 /** Returns the response to a call whose id has this entry. */
 export function repeatedOutcome(entry: string, type: string, call: Call): string | Failure {
-  if (hasRequest(entry, call)) {
-    const text = entry.slice(OUTCOME_AT)
-    return text[0] === FAILURE_MARK ? JSON.parse(text.slice(1)) : text
-  }
+  const text = entry.slice(OUTCOME_AT)
+  const hasFailed = text[0] === FAILURE_MARK
+  if (hasRequest(entry, call)) return hasFailed ? JSON.parse(text.slice(1)) : text
   if (call.inheritedTtlMs !== undefined) return OTHER_ARGUMENTS
   const problem = `${entityName(type, call.key)}.${call.method}() was not run, because its callId has been used with another method or other arguments`
-  const message = `${problem}; give each request its own id, and repeat a request unchanged`
-  return { name: 'GyreError', code: 'CALL_ID_REUSED', message }
+  const message = `${problem}; that call has ${hasFailed ? 'failed' : 'taken effect'}, so use a new id only for a different request`
+  return {
+    name: 'GyreError',
+    code: 'CALL_ID_REUSED',
+    message,
+    firstResult: hasFailed ? undefined : text,
+  }
 }
 
-/** Returns the change that removes the oldest entries if they have expired, and schedules the next one. */
+/**
+ * Returns the change that removes the oldest entries if they have expired, and schedules the next one.
+ * Renewed entries move to the end, behind an entry without a call, at which the next removals stop.
+ */
 export async function removeExpiredCalls(
   pages: PageStore,
   key: string,
@@ -120,12 +177,24 @@ export async function removeExpiredCalls(
   wallMs: number,
   ttlMs: number,
 ): Promise<LogsChange> {
+  const moved: string[] = []
+  const movedUntil = Math.ceil(wallMs) + Math.max(ttlMs, MIN_MOVE_INTERVAL_MS)
+  const move = (entries: readonly string[], first: number): void => {
+    const live = entries
+      .slice(Math.max(0, log.start - first))
+      .filter((one) => expiryOf(one) > wallMs)
+    if (live.length > 0 && moved.length === 0)
+      moved.push(entryOf(CODEC_MARK.padEnd(EXPIRY_AT, '-'), movedUntil, KIND.read, ''))
+    moved.push(...live)
+  }
   const changing = (change: (current: CallLog) => CallLog): LogsChange => {
     return (logs) => {
       const current = callLogOf(logs)
       if (current?.id !== log.id) return logs
-      if (current.expiresAt > wallMs) return { ...logs, [CALLS]: change(current) }
-      return mapLogs(logs, (one, name) => (isReservedLog(name) ? dropped(one) : one))
+      if (current.expiresAt <= wallMs)
+        return mapLogs(logs, (one, name) => (isReservedLog(name) ? dropped(one) : one))
+      const rest = change(current)
+      return { ...logs, [CALLS]: { ...rest, tail: rest.tail.concat(moved) } }
     }
   }
   // If all entries have expired, the logs are dropped without reading their pages.
@@ -136,8 +205,12 @@ export async function removeExpiredCalls(
     for (const [at, page] of (await Promise.all(loads)).entries()) {
       if (page === undefined) continue
       const number = first + at
-      const expiresAt = Math.max(...page.entries.map(expiryOf))
-      if (expiresAt <= wallMs && number < log.from + MAX_REMOVED_PAGES) continue
+      const expiresAt = Math.max(0, ...page.entries.filter((one) => !isRenewed(one)).map(expiryOf))
+      const hasRoom = moved.reduce((sum, one) => sum + one.length, 0) < MAX_MOVED_LENGTH
+      if (expiresAt <= wallMs && number < log.from + MAX_REMOVED_PAGES && hasRoom) {
+        move(page.entries, page.first)
+        continue
+      }
       return changing((current) => ({
         ...(withoutPagesBefore(current, number, endOfPage(page)) as CallLog),
         start: Math.max(current.start, page.first),
@@ -145,11 +218,15 @@ export async function removeExpiredCalls(
       }))
     }
   }
-  const live = log.tail.findIndex((entry) => expiryOf(entry) > wallMs)
+  const live = log.tail.findIndex((entry) => expiryOf(entry) > wallMs && !isRenewed(entry))
   const start = log.tailStart + (live < 0 ? log.tail.length : live)
+  move(log.tail.slice(0, start - log.tailStart), log.tailStart)
   return changing((current) => ({
     ...(edited(current, [], Math.max(current.start, start)) as CallLog),
-    trimAt: trimTimeOf(live < 0 ? current.expiresAt : expiryOf(log.tail[live]), ttlMs),
+    trimAt: trimTimeOf(
+      live < 0 ? Math.min(movedUntil, current.expiresAt) : expiryOf(log.tail[live]),
+      ttlMs,
+    ),
   }))
 }
 
@@ -158,15 +235,23 @@ function trimTimeOf(expiresAt: number, ttlMs: number): number {
 }
 
 /** An entry that an edit has damaged is treated as expired. */
-function expiryOf(entry: string): number {
+export function expiryOf(entry: string): number {
   return Number.parseInt(entry.slice(EXPIRY_AT, KIND_AT), 36) || 0
 }
 
-function hasRequest(entry: string, call: Call): boolean {
-  return entry.startsWith(requestOf(call), REQUEST_AT)
+function isRenewed(entry: string): boolean {
+  return entry[KIND_AT] === KIND.renewed
 }
 
-function requestOf({ method, args }: Call): string {
+/** An undefined argument is an empty text. At the end, it equals an absent argument, which has another hash. */
+function hasRequest(entry: string, { method, args }: Call): boolean {
+  const list = args.slice(0, args.findLastIndex(Boolean) + 1)
+  for (; list.length <= args.length + MAX_ABSENT_ARGUMENTS; list.push(''))
+    if (entry.startsWith(requestOf(method, list), REQUEST_AT)) return true
+  return false
+}
+
+function requestOf(method: string, args: readonly string[]): string {
   let hash = hash32String(method, 0)
   for (const text of args) hash = hash32String(text, hash + 1)
   return inBase36(hash >>> 0, EXPIRY_AT - REQUEST_AT)

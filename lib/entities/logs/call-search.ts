@@ -1,6 +1,8 @@
 import { errorMessage } from '../../base/error.js'
-import type { Call, Outcome } from '../calls/call.js'
+import { type Call, DONE, FLAG, type Outcome, entityName } from '../calls/call.js'
+import { type IdLifetimes, errorTtlOf, lateCallFailure } from '../calls/call-id.js'
 import type { EntityRecord } from '../records/entity-record.js'
+import { findOutcome } from '../records/receipts.js'
 import { type CallLog, callLogOf } from '../records/stored-calls.js'
 import { type StoredLogs, endOf } from '../records/stored-logs.js'
 import type { BlockCache } from './block-cache.js'
@@ -12,11 +14,11 @@ import {
   loadBlock,
   loadEntries,
 } from './call-index.js'
-import { findEntry, isRead, repeatedOutcome } from './call-log.js'
+import { expiryOf, findEntry, hasRunIn, isRead, repeatedOutcome, withRenewal } from './call-log.js'
 import type { PageStore } from './page-store.js'
 
 interface SearchHost {
-  readonly definition: { readonly name: string }
+  readonly definition: IdLifetimes & { readonly name: string }
   readonly pages: PageStore
   readonly blocks: BlockCache
   wallMs(): number
@@ -29,6 +31,7 @@ export class CallSearch {
   outcome: Outcome | undefined = undefined
   /** See `Attempt.settle`. A call with an id of its own never repeats a change, so it reports none. */
   hasChanged = false
+  private entry: string | undefined = undefined
   private readonly host: SearchHost
   private readonly call: Call
   private readonly callId: string
@@ -43,6 +46,24 @@ export class CallSearch {
     this.record = record
     this.calls = callLogOf(record.logs)
     this.wallMs = host.wallMs()
+    if (call.flags & FLAG.renewal) this.outcome = DONE
+    else if (call.flags & FLAG.late)
+      this.outcome = lateCallFailure(
+        `${entityName(host.definition.name, call.key)}.${call.method}()`,
+      )
+  }
+
+  /** Prolongs the id in the working copy if gyre is repeating the call's work. Returns whether it has. */
+  renew(): boolean {
+    const { call, record, entry } = this
+    if (entry === undefined) return false
+    // A message does not count its failures, but each of its attempts finds the same receipts.
+    const isRepeated = call.flags & FLAG.durable && findOutcome(record, call) !== undefined
+    if (!(isRepeated || call.flags & (FLAG.retried | FLAG.renewal))) return false
+    const ttlMs = call.inheritedTtlMs ?? this.host.definition.callIdTtlMs
+    const logs = withRenewal(record.logs, entry, this.wallMs, ttlMs)
+    record.logs = logs ?? record.logs
+    return logs !== undefined
   }
 
   /** Returns whether the search still covers every call that the working copy remembers. */
@@ -77,7 +98,7 @@ export class CallSearch {
       )
       if (loaded.length > 0) blocks.keep(key, cached, loaded, logs, calls)
       for (const [, block] of loaded) findPages(block, calls, hash, candidates)
-      for (const number of candidates) {
+      for (const number of [...new Set(candidates)].toSorted((a, b) => b - a)) {
         if (this.examine(await loadEntries(pages, key, { log: calls, number }))) return
       }
     }
@@ -94,11 +115,21 @@ export class CallSearch {
       })
   }
 
+  /** Returns whether the search is over. It goes from the newest entries to the oldest. */
   private examine(entries: readonly string[]): boolean {
-    const entry = findEntry(entries, this.call, this.wallMs)
-    if (entry === undefined) return false
-    this.outcome = repeatedOutcome(entry, this.host.definition.name, this.call)
-    this.hasChanged = this.call.inheritedTtlMs !== undefined && !isRead(entry)
+    const { call, wallMs } = this
+    const { definition } = this.host
+    const entry = (this.entry = findEntry(entries, call, wallMs))
+    if (entry === undefined)
+      return call.inheritedTtlMs === undefined && hasRunIn(entries, this.callId)
+    if (call.flags & FLAG.renewal) return true
+    const outcome = repeatedOutcome(entry, definition.name, call)
+    const isLasting = call.flags & FLAG.retried && expiryOf(entry) > wallMs + errorTtlOf(definition)
+    this.outcome =
+      isLasting && typeof outcome !== 'string'
+        ? { ...outcome, properties: { ...outcome.properties, isRemembered: true } }
+        : outcome
+    this.hasChanged = call.inheritedTtlMs !== undefined && !isRead(entry)
     return true
   }
 }

@@ -40,9 +40,62 @@ t.test('an id with another method or other arguments is rejected', (t) =>
   }),
 )
 
+for (const [timeoutMs, ttlMs] of [
+  [30_000, 60_000],
+  [200_000, 200_000],
+]) {
+  t.test(
+    `an error without nested calls is remembered for ${ttlMs} ms (timeoutMs is ${timeoutMs})`,
+    (t) =>
+      withMeters(
+        async ({ call, runs, world }) => {
+          const refuse = async () => {
+            await t.rejects(call('plain').refuse(), { code: 'NO_CREDIT' })
+            await t.rejects(call('nested').refuseAfter('bob', 'total'), { code: 'NO_CREDIT' })
+            return runs.length
+          }
+          t.equal(await refuse(), 2)
+          await world.sleep(ttlMs - 1_000)
+          t.equal(await refuse(), 2)
+          await world.sleep(2_000)
+          t.equal(await refuse(), 3)
+          t.equal(await refuse(), 3)
+        },
+        { timeoutMs },
+      ),
+  )
+}
+
+t.test('a client that keeps repeating a failing call does not load its earlier errors', (t) =>
+  withMeters(async (scene) => {
+    await scene.call('lasting').record(1)
+    for (let minute = 0; minute < 20; minute++) {
+      scene.pageLoads = 0
+      await scene
+        .call('a')
+        .refuse()
+        .catch(() => {})
+      await pad(scene, minute, minute + 1)
+      await scene.world.sleep(61_000)
+    }
+    t.equal(scene.runs.length, 21)
+    t.ok(scene.pageLoads < 3, `${scene.pageLoads} pages were loaded`)
+  }),
+)
+
+t.test('null is an absent id, and a trailing undefined is an absent argument', async (t) => {
+  const { entities: meters } = testEntity(Meter, { env: { runs: [] } })
+  const record = (callId, ...args) => meters.get('test', { callId }).record(...args)
+  t.same([await record(null, 1), await record(null, 1)], [1, 2])
+  t.same([await record('a', 1), await record('a', 1, undefined, undefined)], [3, 3])
+  t.same([await record('b', 1, undefined, undefined), await record('b', 1)], [4, 4])
+  await t.rejects(record('a', 1, null), { code: 'CALL_ID_REUSED' })
+  await t.rejects(record('a', 1, undefined, 2), { code: 'CALL_ID_REUSED' })
+})
+
 t.test('get rejects an invalid id, and still works as the callback of map', async (t) => {
   const { entities: meters } = testEntity(Meter, { env: { runs: [] } })
-  for (const callId of ['', 7, null, ['a'], 'x'.repeat(1_025), '\ud800'])
+  for (const callId of ['', 7, ['a'], 'x'.repeat(1_025), '\ud800'])
     t.throws(() => meters.get('a', { callId }), { code: 'BAD_OPTION' })
   for (const options of ['id', null, { id: 'a' }])
     t.throws(() => meters.get('a', options), { code: 'BAD_OPTION' })

@@ -41,6 +41,12 @@ export class Meter extends Entity<{
     throw Object.assign(new Error('no credit'), { code: 'NO_CREDIT', limit: 3 })
   }
 
+  /** Throws after a nested call, which changes another entity or only reads it. */
+  async refuseAfter(other: string, method: 'record' | 'total') {
+    await this.env.meters.get(other)[method](1)
+    this.refuse()
+  }
+
   close() {
     this.destroy()
     return this.state.total
