@@ -139,7 +139,15 @@ function formatWaitingTasks(summary: TypeSummary): string {
   return bound + summary.total('waitingTasks').toLocaleString()
 }
 
+function formatQueuedJobs(summary: TypeSummary): string {
+  const bound = summary.total('queuedJobsIncomplete') > 0 ? '≥ ' : ''
+  return bound + summary.total('queuedJobs').toLocaleString()
+}
+
+/** Each key of a queue has only one task, however many jobs it has. */
 function formatBacklog(summary: TypeSummary): string {
+  const jobs = summary.total('queuedJobs')
+  if (jobs > 0) return `${formatQueuedJobs(summary)} ${jobs === 1 ? 'job' : 'jobs'}`
   const held = summary.total('heldTasks')
   return formatWaitingTasks(summary) + (held > 0 ? ` + ${held.toLocaleString()} held` : '')
 }
@@ -198,6 +206,12 @@ function figuresOf(summary: TypeSummary): Parameters<typeof Figures>[0]['figures
     },
     { name: 'undeliveredMessages', text: waiting.toLocaleString() },
     ...(waiting > 0 ? [{ name: 'oldestMessage', text: oldest }] : []),
+    ...(summary.total('queuedJobs') > 0
+      ? [
+          { name: 'queuedJobs', text: formatQueuedJobs(summary) },
+          { name: 'oldestJob', text: formatDuration(1_000 * summary.max('oldestJobSeconds')) },
+        ]
+      : []),
     ...unlessZero('runningTasks'),
     ...unlessZero('heldTasks'),
     ...(limitedMs > 0 ? [{ name: 'oldestLimitedTask', text: formatDuration(limitedMs) }] : []),

@@ -13,12 +13,12 @@ export const COMMON_NAMES: readonly string[] = words(`
   newKey GyreError
   entities memoryStore outsideTurn Entities Entity EntitySender EntitySocket EntityStub entitySockets
   RegisteredEntities EntityTask TaskContext TaskOutcome
-  EntityLog EntityLogEntry
+  EntityLog EntityLogEntry queue Queue JobContext FailedJob
   testEntity SentMessage TestEntity TestSocket
   objectsOnRing CloseReason ObjectContext RingObjects
   fetchOnRing gracefulStop httpOnRing ownOf pathPart FetchHandler HttpHandler RingListener UpgradeHandler
   exportMetrics observe AdminServer meterCluster traceMessages
-  cacheOnRing RingCache schedule ScheduleContext createAdapter createEmitter SocketIoAdapter SocketIoEmitter
+  cacheOnRing RingCache schedule ScheduleContext nextTime createAdapter createEmitter SocketIoAdapter SocketIoEmitter
   redisGuard sqlGuard RedisGuard SqlGuard StaleTokenError
   postgresSeeds redisSeeds postgresStore PostgresStore redisStore sqliteStore SqliteDatabase
   Logger MemberEvent Mode RingKey Seed StateName Term Traits TypedAnswer TypedHandler TypedMessage

@@ -137,6 +137,11 @@ export const OPTION_GROUPS: readonly OptionGroup[] = [
     'Pass these options to `entities` from `gyre/entities`.',
   ),
   group(
+    'Queues',
+    ['gyre/entities', 'QueueOptions'],
+    'Pass these options to `queue` from `gyre/entities`.',
+  ),
+  group(
     'Memory store',
     ['gyre/entities', 'MemoryStoreOptions'],
     'Pass these options to `memoryStore` from `gyre/entities`.',
@@ -195,6 +200,11 @@ export const OPTION_GROUPS: readonly OptionGroup[] = [
     'Schedules',
     ['gyre/cron', 'ScheduleOptions'],
     'Pass these options to `schedule` from `gyre/cron`.',
+  ),
+  group(
+    'Next time',
+    ['gyre/cron', 'NextTimeOptions'],
+    'Pass these options to `nextTime` from `gyre/cron`.',
   ),
   group(
     'HTTP listener',

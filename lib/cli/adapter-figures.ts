@@ -14,6 +14,7 @@ const PHRASES: Readonly<Record<string, string>> = {
   alarms: 'alarm runs',
   droppingReceivers: 'receivers with dropped messages',
   messages: 'messages delivered',
+  oldestJobSeconds: 'oldest job queued for',
   oldestLimitedSeconds: 'oldest task held by a limit for',
   oldestMessageSeconds: 'oldest message waiting for',
   oldestWaitingSeconds: 'oldest task waiting for',
@@ -82,7 +83,9 @@ function countFigures(reports: readonly AdapterStatus[]): string[] {
       totals.set(key, NOT_ADDITIVE.has(key) || isAge(key) ? Math.max(total, value) : total + value)
     }
   }
-  const isLowerBound = isBuiltIn && totals.delete('waitingTasksIncomplete')
+  const lowerBounds = ['waitingTasks', 'queuedJobs'].filter(
+    (key) => isBuiltIn && totals.delete(`${key}Incomplete`),
+  )
   // Each pause has a line of its own.
   if (isBuiltIn) for (const key of ['taskPauses', 'allTasksPaused']) totals.delete(key)
   // An entity type has about twenty figures, and most of them are 0 while it is healthy.
@@ -92,7 +95,7 @@ function countFigures(reports: readonly AdapterStatus[]): string[] {
     if (!isBuiltIn) return `${total} ${wordsOf(key)}`
     const phrase = PHRASES[key] ?? wordsOf(key.replace(/Seconds$/, ''))
     if (isAge(key)) return `${phrase} ${formatDuration(1_000 * total)}`
-    const bound = isLowerBound && key === 'waitingTasks' ? 'at least ' : ''
+    const bound = lowerBounds.includes(key) ? 'at least ' : ''
     return `${bound}${total} ${total === 1 ? singularOf(phrase) : phrase}`
   })
 }

@@ -50,6 +50,8 @@ export {
   type TaskContext,
   type TaskOutcome,
 } from './tasks/declaration/entity-task.js'
+export { queue } from './queue.js'
+export type { FailedJob, JobContext, Queue, QueueOptions } from './queues/queue-types.js'
 export { outsideTurn } from './turns/turn-context.js'
 export type { EntityCodec } from './records/value-codec.js'
 export type {

@@ -162,6 +162,24 @@ const ENTITIES: readonly Definition[] = [
     'Attempts to run the function of a task after a crash, a handoff or a failure.',
   ],
   ['counter', 'tasksFailed', 'tasks_failed_total', 'Tasks whose function has failed.'],
+  [
+    'gauge',
+    'queuedJobs',
+    'queued_jobs',
+    'Number of unfinished jobs of a queue, among the keys that this member owns. It omits jobs that are set aside.',
+  ],
+  [
+    'gauge',
+    'oldestJobSeconds',
+    'oldest_job_seconds',
+    'Time since the oldest of those jobs was added, in seconds, or 0 if there is none.',
+  ],
+  [
+    'gauge',
+    'queuedJobsIncomplete',
+    'queued_jobs_incomplete',
+    'Present with the value 1 while the member lacks the memory to count all jobs.',
+  ],
   ['gauge', 'runningTasks', 'running_tasks', 'Number of tasks that are running on this member.'],
   [
     'gauge',

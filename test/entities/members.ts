@@ -80,7 +80,7 @@ export class Members {
     return this.world.node(index).store.entities.open({ type } as never)
   }
 
-  private storeOf(index: number): EntityStore {
+  storeOf(index: number): EntityStore {
     return {
       open: (context) => {
         const table = this.world.node(index).store.entities.open(context)

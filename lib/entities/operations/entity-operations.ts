@@ -134,6 +134,7 @@ export class EntityOperations {
   ): Promise<OwnerResponse<EntityRepairResult>> => {
     const { host, ring } = this
     const edit = editOf(
+      host.definition,
       repair,
       (message) => host.work.number(key, { type: ring.name, key, ...message }),
       (record, state) => removedByReplacement(host.definition, key, record, state),

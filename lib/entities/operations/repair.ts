@@ -116,7 +116,12 @@ function encodeState(
 }
 
 /** The edit throws `BAD_VALUE` if the record is unreadable, unless the repair discards the record. */
-export function editOf(repair: Repair, readdress: Readdress, listRemoved: ListRemoved): Edit {
+export function editOf(
+  { queue }: EntityDefinition,
+  repair: Repair,
+  readdress: Readdress,
+  listRemoved: ListRemoved,
+): Edit {
   const { id, action } = repair
   return {
     kind: 'repair',
@@ -125,6 +130,12 @@ export function editOf(repair: Repair, readdress: Readdress, listRemoved: ListRe
       if (damage !== undefined && action !== 'replace' && action !== 'delete') {
         const problem = `the stored record cannot be read: ${damage.message}`
         throw new GyreError('BAD_VALUE', `${problem}; replace the state, or delete the entity`)
+      }
+      if (queue !== undefined && repair.action === 'cancel' && repair.target === 'tasks') {
+        const problem =
+          'the tasks of a queue cannot be removed, because its other jobs would never run'
+        const advice = 'set the current job aside with gyre tasks cancel, or delete the entity'
+        throw badOption(`${problem}; ${advice}`)
       }
       if (repair.action === 'replace') record.removed = listRemoved(record, repair.state)
       return change(record, repair, wallMs, readdress) || damage ? EDITED.changed : EDITED.skipped

@@ -14,7 +14,7 @@ export type TurnEnd =
   | { readonly kind: 'timedOut'; readonly reason: string }
   /** The turn was stopped so that it is repeated. Its caller must count the crash of `lost`. */
   | { readonly kind: 'interrupted'; readonly reason: string; readonly lost: Process | undefined }
-  /** A full store has refused a nested call. */
+  /** A full store has refused a nested call, or a full queue has refused a job. */
   | { readonly kind: 'noRoom'; readonly shortage: Shortage }
 
 /** A method can return before its nested calls have finished, so several ends can compete. */

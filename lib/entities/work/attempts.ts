@@ -15,7 +15,11 @@ export interface Attempts {
   readonly changed?: readonly string[] | undefined
 }
 
-export function afterFailure({ failures = 0 }: Attempts, wallMs: number): Attempts {
-  const retryAt = wallMs + backgroundDelayMs(failures + 1)
+export function afterFailure(
+  { failures = 0 }: Attempts,
+  wallMs: number,
+  leastDelayMs: number = 0,
+): Attempts {
+  const retryAt = wallMs + Math.max(leastDelayMs, backgroundDelayMs(failures + 1))
   return { failures: failures + 1, crashes: undefined, retryAt }
 }

@@ -18,9 +18,14 @@ export function keepFailedTask(
   turnOf(entity).part(FailedTasks).tasks.set(name, withOutcome(task, outcome))
 }
 
+/** Removes the kept task of this name, if the entity has one. */
+export function forgetFailedTask(entity: Entity, name: string): void {
+  turnOf(entity).part(FailedTasks).tasks.set(name, undefined)
+}
+
 class FailedTasks implements TurnPart {
   readonly hasChanges = true
-  readonly tasks = new Map<string, StoredTask>()
+  readonly tasks = new Map<string, StoredTask | undefined>()
   private readonly turn: Turn
 
   constructor(turn: Turn) {
@@ -28,7 +33,7 @@ class FailedTasks implements TurnPart {
   }
 
   growth(): number {
-    return bytesOfTasks({ kept: [...this.tasks.values()] })
+    return bytesOfTasks({ kept: [...this.tasks.values()].filter((task) => task !== undefined) })
   }
 
   apply(record: EntityRecord): boolean {
@@ -36,7 +41,7 @@ class FailedTasks implements TurnPart {
     record.state = this.turn.state
     for (const [name, task] of this.tasks) {
       forgetKept(record, name)
-      keep(record, name, task, task.startedAt, Infinity)
+      if (task !== undefined) keep(record, name, task, task.startedAt, Infinity)
     }
     return true
   }

@@ -58,9 +58,14 @@ export class TurnTasks implements TurnPart {
     const args = turn.limited(() => definition.codec.encodeArguments(values, `${name}.start`))
     if (!hasCallback) this.checkPredecessor(name, args)
     const trace = turn.host.tracing?.contextOf(definition.name, name)
-    const task = Object.assign(newTask(args, turn.host.wallMs(), trace), this.delayOf(name))
-    this.hasStarted = true
-    this.tasks = withTasks(this.tasks, name, [...this.ended(name, 'replaced'), task])
+    this.add(name, Object.assign(newTask(args, turn.host.wallMs(), trace), this.delayOf(name)))
+  }
+
+  /** Starts work that is unrelated to the previous task of this name, and so inherits neither its delay nor its trace. */
+  startNext(name: string, values: readonly unknown[], trace: string | undefined): void {
+    const { host } = this.turn
+    const args = host.definition.codec.encodeArguments(values, `${name}.start`)
+    this.add(name, newTask(args, host.wallMs(), trace))
   }
 
   stop(name: string): boolean {
@@ -171,6 +176,11 @@ export class TurnTasks implements TurnPart {
         ? last.outcome.error.message
         : keptTasksOf(turn.record, turn.host.wallMs()).find((one) => one.name === name)?.error
     if (error !== undefined) (this.replacedFailures ??= new Map()).set(name, error)
+  }
+
+  private add(name: string, task: StoredTask): void {
+    this.hasStarted = true
+    this.tasks = withTasks(this.tasks, name, [...this.ended(name, 'replaced'), task])
   }
 
   /** The name of the failed task that this turn keeps. */

@@ -32,6 +32,7 @@ import { type ExecutionServices, TaskExecution } from '../runner/task-execution.
 import { UNKNOWN_NAME_ADVICE } from '../../calls/deploy-advice.js'
 import { findFunction } from '../declaration/task-declarations.js'
 import type { FailureStreaks } from './failure-streaks.js'
+import { leastDelayMs } from './job-retries.js'
 import type { Room, Sharing } from './sharing.js'
 import type { TaskBacklog } from './task-backlog.js'
 import type { Reach } from './task-queue.js'
@@ -359,9 +360,9 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
       return this.store(outcome, trace)
     }
     if (outcome.status !== 'failed') return this.restart(cause ? { exceptions: 1 } : {})
-    const isRetried = failures < retries
-    this.reportFailure(outcome.error, isRetried)
-    if (isRetried) return this.restart(afterFailure(this.item, host.wallMs()))
+    const delayMs = failures < retries && leastDelayMs(host, this.item, outcome.error)
+    this.reportFailure(outcome.error, delayMs)
+    if (delayMs !== false) return this.restart(afterFailure(this.item, host.wallMs(), delayMs))
     return this.store(outcome, trace, ranMs < LONG_RUN_MS ? restarts : undefined)
   }
 
@@ -443,14 +444,16 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
     }, rejected)
   }
 
-  private reportFailure(failure: Failure, isRetried: boolean): void {
+  /** `delayMs` is the least delay before the retry, or false if there is no retry. */
+  private reportFailure(failure: Failure, delayMs: number | false): void {
     const { host, name, shared } = this
+    const isRetried = delayMs !== false
     const runner = this.runner ?? shared.backlog.memberId
     const next = isRetried ? '; it will be retried' : ''
     const problem = `on member "${runner}", ${this.title} failed: ${failure.message}${next}`
     if (!isRetried) host.counters.tasksFailed++
     shared.streaks.failed(name, this.item.id, host.now())
-    host.failures.add(this.key, 'run', { message: problem, cause: failure, runner })
+    host.failures.add(this.key, 'run', { message: problem, cause: failure, runner }, delayMs || 0)
     const error = new GyreError('HANDLER_FAILED', problem, { cause: errorOf(failure) })
     host.reporter.retrying('failed task', error)
   }

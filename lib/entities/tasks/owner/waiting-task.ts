@@ -5,6 +5,7 @@ import { maxFunctionDelayMs } from '../../work/crashes.js'
 import { type WorkHandle, type WorkerContext, clearFailure, retryError } from '../../work/worker.js'
 import { type Declaration, functionOf } from '../declaration/task-declarations.js'
 import { taskTitle } from '../runner/task-execution.js'
+import { maxJobDelayMs } from './job-retries.js'
 import type { Room } from './sharing.js'
 import type { TaskGroups } from './task-groups.js'
 import type { Reach, TaskQueue } from './task-queue.js'
@@ -104,6 +105,8 @@ export class WaitingTask implements WorkHandle<StoredTask>, Throttled {
     this.failures = failures
     this.retryAt = retryAt
     this.maxDelayMs = retryAt === undefined || take ? 0 : maxFunctionDelayMs(task)
+    if (this.maxDelayMs > 0 && backlog.context.host.definition.queue?.retry)
+      this.maxDelayMs = Math.max(this.maxDelayMs, maxJobDelayMs(task))
     this.avoided = avoided
     this.reach = reach
     this.recipient = take

@@ -1,0 +1,174 @@
+import { checkOption } from '../../base/option-validation.js'
+import { Entity, turnOf } from '../definition/entity.js'
+import { EntityLog } from '../logs/entity-log.js'
+import { JOB_TASK, type JobArguments, type JobCodec, WAITING_LOG } from '../records/stored-jobs.js'
+import { tasksNamed } from '../records/stored-tasks.js'
+import { EntityTask, type TaskContext, type TaskOutcome } from '../tasks/declaration/entity-task.js'
+import { forgetFailedTask, keepFailedTask } from '../tasks/declaration/failed-task.js'
+import { TurnTasks } from '../tasks/declaration/turn-tasks.js'
+import type { Turn } from '../turns/turn.js'
+import { FailedJobs } from './failed-jobs.js'
+import type { FailedJob, JobContext, Queue } from './queue-types.js'
+
+/** Stands for the failed jobs of a key, as a kept task. Retrying that task replays them. */
+const REPLAY_TASK = 'replay'
+/** The most that a task allows. At the longest ordinary delay, these retries take two years. */
+const RETRIES = 1_000_000
+const POSITION = { range: [0, Number.MAX_SAFE_INTEGER], whole: true } as const
+
+const TASK = Symbol('task')
+/** A signal is expensive, so it is created only for a handler that reads it. */
+const SIGNAL: PropertyDescriptor = {
+  get(this: { readonly [TASK]: TaskContext<QueueEntity> }): AbortSignal {
+    return this[TASK].signal
+  },
+  enumerable: true,
+}
+
+/** A queue's handler and options on this member. */
+export interface QueueSettings {
+  readonly handler: (job: unknown, context: JobContext) => unknown
+  readonly timeoutMs: number | undefined
+  readonly maxJobs: number
+}
+
+/** A job continues the trace of its `add`. The trace is empty if there is none. */
+type WaitingJob = [job: unknown, id: string, addedAt: number, trace: string]
+
+/**
+ * The jobs of one key. The oldest job is a task, whose callback starts the next job. That job therefore
+ * runs only after the store has confirmed the end of its predecessor. An empty key destroys itself.
+ */
+export class QueueEntity extends Entity<QueueSettings> implements Queue<unknown> {
+  state: { failedInARow: number; offset: number; removed: number[] } = {
+    failedInARow: 0,
+    offset: 0,
+    removed: [],
+  }
+  readonly #turn = turnOf(this) as Turn
+  readonly #waiting = new EntityLog<WaitingJob>(this, WAITING_LOG)
+  readonly #job = new EntityTask<QueueEntity, JobArguments<unknown>, void>(
+    this,
+    JOB_TASK,
+    runJob,
+    (outcome) => this.#finish(outcome),
+    { runOn: 'any', retries: RETRIES, timeoutMs: this.env?.timeoutMs },
+  )
+  readonly #replay = new EntityTask<QueueEntity, [before?: number], void>(
+    this,
+    REPLAY_TASK,
+    () => {},
+    ({ status, args: [before] }) => this.#replayPage(status === 'completed' ? before : 0),
+  )
+
+  add(job: unknown): string {
+    const turn = this.#turn
+    const { maxJobs } = this.env
+    ;(turn.host.definition.codec as JobCodec).checkJob(job, turn.call.args[0])
+    const id = crypto.randomUUID()
+    if (this.#size >= maxJobs) {
+      // As in a full store, a call id stays unused, and a message waits.
+      const reason = `the key's queue is full (maxJobs is ${maxJobs})`
+      turn.conclude({ kind: 'noRoom', shortage: { reason, isFull: true } })
+    } else this.#enqueue(job, id)
+    return id
+  }
+
+  status(): { jobs: number; failed: number; failedInARow: number } {
+    return { jobs: this.#size, failed: this.#failed.size, failedInARow: this.state.failedInARow }
+  }
+
+  failures(from: number = 0): Promise<FailedJob<unknown>[]> {
+    checkOption(`${this.#turn.name}: from`, POSITION, from)
+    return this.#failed.read(from)
+  }
+
+  replay(position: number): Promise<boolean> {
+    return this.#take(position, true)
+  }
+
+  discard(position: number): Promise<boolean> {
+    return this.#take(position, false)
+  }
+
+  get #failed(): FailedJobs<unknown> {
+    return new FailedJobs(this)
+  }
+
+  /** A cancelled job is no longer running, but keeps its place until its callback has set it aside. */
+  get #size(): number {
+    const isStored = tasksNamed(this.#turn.record.tasks, JOB_TASK).length > 0
+    return Number(isStored || this.#job.isRunning) + this.#waiting.length
+  }
+
+  #enqueue(job: unknown, id: string): void {
+    const { tracing, definition } = this.#turn.host
+    const trace = tracing?.contextOf(definition.name, JOB_TASK) ?? ''
+    const entry: WaitingJob = [job, id, Date.now(), trace]
+    if (this.#size === 0) this.#start(entry)
+    else this.#waiting.append(entry)
+  }
+
+  #start([job, id, addedAt, trace]: WaitingJob): void {
+    const args: JobArguments<unknown> = [job, id, addedAt, this.state.failedInARow]
+    this.#turn.part(TurnTasks).startNext(JOB_TASK, args, trace || undefined)
+  }
+
+  async #finish({ status, error, args }: TaskOutcome<JobArguments<unknown>, void>): Promise<void> {
+    const [job, id] = args
+    this.state.failedInARow = status === 'completed' ? 0 : this.state.failedInARow + 1
+    if (status !== 'completed') {
+      const message = error?.message ?? 'an operator has cancelled the job'
+      this.#failed.add(job, id, message)
+      // A new report would have a new id, and would so escape an operator's retry that is in flight.
+      if (this.#failed.size === 1 && !this.#replay.isRunning) this.#report(message)
+    }
+    const [next] = await this.#waiting.read({ from: 0, limit: 1 })
+    if (next !== undefined) {
+      this.#waiting.trim({ before: next.position + 1 })
+      this.#start(next.value)
+    } else if (this.#failed.size === 0) this.destroy()
+  }
+
+  async #take(position: number, isReplayed: boolean): Promise<boolean> {
+    checkOption(`${this.#turn.name}: position`, POSITION, position)
+    const [failure] = await this.#failed.read(position, 1)
+    if (failure?.position !== position) return false
+    if (isReplayed) this.#enqueue(failure.job, failure.id)
+    const oldest = await this.#failed.remove([failure])
+    if (oldest === undefined || (oldest.position > position && !this.#replay.isRunning))
+      this.#review(oldest)
+    return true
+  }
+
+  /** A job that fails again during the replay follows `before`, and stays aside. */
+  async #replayPage(limit: number | undefined): Promise<void> {
+    const before = limit ?? (await this.#failed.end())
+    const page = (await this.#failed.read(0)).filter(({ position }) => position < before)
+    for (const { job, id } of page) this.#enqueue(job, id)
+    const oldest = await this.#failed.remove(page)
+    if (oldest !== undefined && oldest.position < before) this.#replay.start(before)
+    else this.#review(oldest)
+  }
+
+  /** Makes the kept task describe the oldest failure that remains. */
+  #review(oldest: FailedJob<unknown> | undefined): void {
+    if (oldest !== undefined) this.#report(oldest.error)
+    else if (this.#size > 0) forgetFailedTask(this, REPLAY_TASK)
+    else this.destroy()
+  }
+
+  #report(error: string): void {
+    keepFailedTask(this, REPLAY_TASK, `jobs were set aside, the oldest after: ${error}`, 1)
+  }
+}
+
+async function runJob(
+  context: TaskContext<QueueEntity>,
+  ...[job, id]: JobArguments<unknown>
+): Promise<void> {
+  const { key, attempt, env } = context
+  const { handler } = env
+  const own = Object.defineProperty({ key, id, attempt, [TASK]: context }, 'signal', SIGNAL)
+  await handler(job, own as typeof own & JobContext)
+}
