@@ -3,18 +3,24 @@ import t from 'tap'
 import { HostDocuments } from '../../../lib/adapters/cron/host-documents.js'
 
 /** Returns the documents of directly connected hosts, and a function that lets those hosts exchange them. */
-function connect(ids: string[]) {
+function connect(ids: string[], speaks = 2) {
   const handlers = new Map()
   const malformed: string[] = []
+  /** The names in each request. */
+  const sent: string[][] = []
   let now = 0
-  const othersOf = (id): any[] => ids.filter((one) => one !== id).map((one) => ({ id: one }))
+  const othersOf = (id): any[] =>
+    ids.filter((one) => one !== id).map((one) => ({ id: one, speaks }))
   const hosts = ids.map((id) => {
     const peers: any = {
       self: { id },
       clock: { now: () => now },
       countMalformed: () => malformed.push(id),
       handle: (_, handler) => handlers.set(id, handler),
-      request: async (to, _, body) => handlers.get(to)(body, id),
+      request: async (to, _, body) => {
+        sent.push(JSON.parse(body).entries.map(([name]) => name))
+        return handlers.get(to)(body, id) ?? Buffer.alloc(0)
+      },
     }
     const isValid = (value): value is object => typeof value === 'object'
     return new HostDocuments({ peers, topic: 'test', isValid, changed() {} })
@@ -24,7 +30,7 @@ function connect(ids: string[]) {
     hosts.forEach((host, at) => host.tick(othersOf(ids[at])))
     await tick()
   }
-  return { hosts, exchange, handlers, malformed }
+  return { hosts, exchange, handlers, malformed, sent }
 }
 
 t.test('equal documents are held once, and a change affects only its own host', async (t) => {
@@ -55,10 +61,52 @@ t.test('a malformed document is counted, and does not replace the previous one',
     'not JSON',
     '{ "revision": 9 }',
     '{ "revision": "9", "entries": [] }',
+    '{ "revision": 9, "since": "1", "entries": [] }',
     '{ "revision": 9, "entries": [[1, {}]] }',
     '{ "revision": 9, "entries": [["job", 1]] }',
   ]
   for (const body of bodies) handlers.get('b')(Buffer.from(body), 'a')
   t.same(malformed, Array(bodies.length).fill('b'))
   t.same([...b.of('a')], [['job', { hour: 1 }]])
+})
+
+for (const [speaks, expected] of [
+  [2, ['busy', 'removed']],
+  [1, ['idle', 'busy']],
+] as const) {
+  t.test(`a host of wire version ${speaks} receives ${expected} after a change`, async (t) => {
+    const { hosts, exchange, sent } = connect(['a', 'b'], speaks)
+    const [a, b] = hosts
+    for (const name of ['idle', 'busy', 'removed']) a.set(name, { hour: 1 })
+    await exchange()
+    sent.length = 0
+    a.set('busy', { hour: 2 })
+    a.set('removed', undefined)
+    await exchange()
+    t.strictSame(sent, [expected])
+    t.strictSame(b.of('a'), a.own)
+  })
+}
+
+t.test('a host that lacks the revision before a change receives the whole document', async (t) => {
+  const { hosts, exchange, handlers } = connect(['a', 'b'])
+  const [a, b] = hosts
+  a.set('first', { hour: 1 })
+  a.set('second', { hour: 1 })
+  await exchange()
+  // The host forgets its peer, and then receives a delayed copy of an earlier document.
+  b.tick([])
+  handlers.get('b')(Buffer.from('{ "revision": 1, "entries": [["first", { "hour": 1 }]] }'), 'a')
+  a.set('third', { hour: 1 })
+  await exchange()
+  await exchange()
+  t.strictSame(b.of('a'), a.own)
+})
+
+t.test('documents that become equal through changes are held once again', async (t) => {
+  const { hosts, exchange } = connect(['a', 'b', 'c'])
+  await exchange()
+  for (const host of hosts) host.set('job', { hour: 1 })
+  await exchange()
+  t.equal(hosts[0].all.length, 1)
 })
