@@ -39,6 +39,10 @@ export class Scheduler implements ScheduleEnv {
   private readonly summaries: HostDocuments<ScheduleSummary>
   /** The schedules whose summaries may be out of date. */
   private readonly stale = new Set<string>()
+  /** The schedules whose entries in `reviewTimes` may be out of date. Undefined stands for all schedules. */
+  private unplanned: Set<string> | undefined
+  /** The wall time of the next review of each schedule that this member owns. */
+  private readonly reviewTimes = new Map<string, number>()
   /** The schedules that were reviewed recently, with the earliest time of their next routine review. */
   private readonly delayed = new Map<string, number>()
   private readonly reviewing = new Set<string>()
@@ -56,7 +60,10 @@ export class Scheduler implements ScheduleEnv {
     this.type = entities(cluster, TYPE, ScheduleEntity, options)
     const { ring } = this.type
     const { peers } = ring
-    const wake = (): void => void (this.idleUntil = 0)
+    const wake = (): void => {
+      this.unplanned = undefined
+      this.idleUntil = 0
+    }
     this.declarations = new HostDocuments({
       peers,
       topic: 'schedules.declarations',
@@ -121,6 +128,11 @@ export class Scheduler implements ScheduleEnv {
 
   changed(name: string): void {
     this.stale.add(name)
+    this.replan(name)
+  }
+
+  private replan(name: string): void {
+    this.unplanned?.add(name)
     this.idleUntil = 0
   }
 
@@ -141,21 +153,31 @@ export class Scheduler implements ScheduleEnv {
   }
 
   private reviewOwned(): void {
-    const { stale, delayed, summaries, now } = this
+    const { stale, delayed, reviewTimes, now } = this
     const { ring } = this.type
     for (const [name, until] of delayed) if (until <= ring.peers.clock.now()) delayed.delete(name)
     this.idleUntil = Infinity
-    for (const name of new Set([...this.names(), ...summaries.own.keys(), ...stale])) {
-      if (ring.owner(name)?.member.isSelf !== true) {
-        stale.delete(name)
-        summaries.set(name, undefined)
-        continue
-      }
-      const reviewAt = this.reviewTimeOf(name)
+    const unplanned = this.unplanned ?? new Set([...this.names(), ...reviewTimes.keys(), ...stale])
+    this.unplanned = new Set()
+    for (const name of unplanned) this.plan(name)
+    for (const [name, reviewAt] of reviewTimes) {
       this.idleUntil = Math.min(this.idleUntil, reviewAt)
-      const mayReview = !this.reviewing.has(name) && (stale.has(name) || !delayed.has(name))
-      if (reviewAt <= now && mayReview) void this.review(name)
+      if (reviewAt > now || this.reviewing.has(name)) continue
+      if (stale.has(name) || !delayed.has(name)) void this.review(name)
     }
+  }
+
+  /** Sets the time of a schedule's next review, or forgets a schedule that is gone or has another owner. */
+  private plan(name: string): void {
+    const { stale, summaries, reviewTimes } = this
+    const exists = stale.has(name) || summaries.own.has(name) || this.timingsOf(name).length > 0
+    if (exists && this.type.ring.owner(name)?.member.isSelf === true) {
+      reviewTimes.set(name, this.reviewTimeOf(name))
+      return
+    }
+    reviewTimes.delete(name)
+    stale.delete(name)
+    summaries.set(name, undefined)
   }
 
   private reviewTimeOf(name: string): number {
@@ -178,7 +200,7 @@ export class Scheduler implements ScheduleEnv {
     }
     this.reviewing.delete(name)
     this.delayed.set(name, this.type.ring.peers.clock.now() + REVIEW_MS)
-    this.idleUntil = 0
+    this.replan(name)
   }
 
   private list(): ListedSchedule[] {
