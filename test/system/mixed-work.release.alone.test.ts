@@ -24,9 +24,7 @@ async function checkMixedWork(t, layer) {
     const seeds = members.map(({ endpoint }) => endpoint)
     members.push(await startMember(t, { ...settings, seeds }, (fault) => faults.push(fault)))
   }
-  /** Quick requests have their own sender, because a ring keeps the order of one sender's requests for a key. */
-  const call = async (path, options) => {
-    const { port } = options.method === WORK.quick.method ? quickSender : slowSender
+  const call = async (path, options, { port } = sender) => {
     const response = await fetch(`http://127.0.0.1:${port}/${path}`, options)
     const body = await response.text()
     if (!response.ok) throw new Error(`${response.status}: ${body}`)
@@ -44,17 +42,24 @@ async function checkMixedWork(t, layer) {
         () => {},
       )
     }
-    const request = call(key, { method, signal: AbortSignal.timeout(PATIENCE_MS) })
-    quickRequests.push(
+    const signal = AbortSignal.timeout(PATIENCE_MS)
+    // A route keeps one sender's requests for a key in order, so a quick request can wait behind a held
+    // request of its sender. Only the ring's default timeout allows for that wait.
+    const requests = [
+      call(key, { method, signal: layer === 'http' ? signal : undefined }),
+      call(key, { method, signal }, otherSender),
+    ]
+    const outcomes = requests.map((request) =>
       request.then(
         () => acknowledged[key]++,
         ({ message }) => failures.push(message),
       ),
     )
+    quickRequests.push(...outcomes)
   }
 
   while (members.length < 3) await start().then(() => sleep(2_000))
-  const [quickSender, leaver, slowSender] = members
+  const [otherSender, leaver, sender] = members
   const timers = Object.values(WORK).map((work) => {
     let sent = 0
     return setInterval(() => send(sent++ % KEYS, work), work.everyMs)
