@@ -46,7 +46,8 @@ interface BroadcastLossDetectorDeps {
 /**
  * Reports the broadcasts that this member should have received, and that no repair has delivered. A later
  * broadcast of the same sender reveals most gaps. It cannot reveal the loss of a sender's first or last
- * broadcasts, so a member also tells each process that returns from an outage what was sent to it.
+ * broadcasts, so a member also tells a process what was sent to it if that process returns from an outage, or
+ * if a delivery to it has failed.
  */
 export class BroadcastLossDetector {
   private readonly deps: BroadcastLossDetectorDeps
@@ -56,6 +57,8 @@ export class BroadcastLossDetector {
   private readonly checks = new Map<SequenceDeduplicator, Check>()
   /** The number up to which the losses of each process have been reported. */
   private readonly reported = new WeakMap<SequenceDeduplicator, number>()
+  /** For each live process, the undelivered broadcasts of each sender that it has yet to be told about. */
+  private readonly untold = new Map<string, Map<string, Range>>()
   private isStopped = false
 
   constructor(deps: BroadcastLossDetectorDeps) {
@@ -83,7 +86,30 @@ export class BroadcastLossDetector {
     const isNewProcess = before?.instance !== member.instance || before?.state === 'left'
     if (before === undefined || isNewProcess)
       this.starts.set(member.id, this.deps.broadcasts.latest)
-    else if (before.state === 'faulty' && isLiveMember(member)) void this.tell(member)
+    else if (before.state === 'faulty' && isLiveMember(member))
+      void this.tell(member, this.rangesFor(member.id), MAX_ATTEMPTS)
+  }
+
+  /** Tells a live member about a broadcast that could not be sent to it, as soon as it is reachable. */
+  undelivered({ origin, run, sequence }: codec.Broadcast, to: string): void {
+    const member = this.deps.roster.get(to)
+    if (member === undefined) return
+    const [receiver, sender] = [`${member.instance} ${to}`, `${run} ${origin}`]
+    const ranges = this.untold.get(receiver) ?? new Map<string, Range>()
+    const { after = Infinity, sequence: last = 0 } = ranges.get(sender) ?? {}
+    const bounds = { after: Math.min(after, sequence - 1), sequence: Math.max(last, sequence) }
+    ranges.set(sender, { origin, run, ...bounds })
+    if (this.untold.has(receiver)) return
+    this.untold.set(receiver, ranges)
+    const tellAll = async (): Promise<void> => {
+      while (ranges.size > 0) {
+        const next = [...ranges.values()]
+        ranges.clear()
+        await this.tell(member, next, Infinity)
+      }
+      this.untold.delete(receiver)
+    }
+    void tellAll()
   }
 
   /** Records that the losses of a member's broadcasts so far have been reported. */
@@ -104,12 +130,10 @@ export class BroadcastLossDetector {
     for (const { cancel } of this.checks.values()) cancel()
   }
 
-  private async tell({ id, instance }: Member): Promise<void> {
+  private async tell({ id, instance }: Member, sent: Range[], maxAttempts: number): Promise<void> {
     const { messenger, roster, runtime } = this.deps
-    const ranges = this.rangesFor(id).map((range) =>
-      Object.assign(range, { topic: '', body: NO_BYTES }),
-    )
-    for (let attempt = 0; attempt < MAX_ATTEMPTS && ranges.length > 0; attempt++) {
+    const ranges = sent.map((range) => Object.assign(range, { topic: '', body: NO_BYTES }))
+    for (let attempt = 0; attempt < maxAttempts && ranges.length > 0; attempt++) {
       // The first delay lets the repairs that are in flight finish.
       await sleep(runtime, RETRY_DELAY_MS)
       if (this.isStopped || !roster.isLive(id) || roster.get(id)?.instance !== instance) return

@@ -75,7 +75,7 @@ interface BroadcastTreeDeps {
   /** Passes a broadcast from another member to the local handler. */
   readonly takeIn: (broadcast: codec.Broadcast) => void
   /** Called when a broadcast could not be delivered to a live member over TCP. */
-  readonly missed: (broadcast: codec.Broadcast) => void
+  readonly missed: (broadcast: codec.Broadcast, to: string) => void
 }
 
 /**
@@ -285,7 +285,7 @@ export class BroadcastTree {
       await sleep(runtime, backoff.next())
       if (!isThere() || (await this.trySend(id, batch.encoded, SUBTREE_TIMEOUT_MS))) return
     }
-    batch.broadcasts.forEach(this.deps.missed)
+    for (const broadcast of batch.broadcasts) this.deps.missed(broadcast, id)
   }
 
   /** Returns the other live members, sorted by the hash of their id. */

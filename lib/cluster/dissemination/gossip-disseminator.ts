@@ -149,7 +149,10 @@ export class GossipDisseminator {
       this.takeIn(broadcast, { passOn: false })
       this.wake()
     }
-    const missed = (broadcast: codec.Broadcast): void => this.gossip(broadcast)
+    const missed = (broadcast: codec.Broadcast, to: string): void => {
+      this.gossip(broadcast)
+      this.losses.undelivered(broadcast, to)
+    }
     this.tree = new BroadcastTree({ id, runtime, roster, messenger, takeIn, missed })
     messenger.handlers.addInternal(BROADCASTS_TOPIC, (digest, from) => {
       return this.handleRepairRequest(digest, from)
