@@ -550,7 +550,7 @@ export class ClusterJoiner {
   }
 
   /** Whether a configured seed leads to this member, if only through address translation. */
-  private get isListed(): boolean {
+  get isListed(): boolean {
     const seeds = this.givenSeeds
     if (this.withoutSelf(seeds).length < seeds.length) return true
     return seeds.some((seed) => this.contacts.get(seed) === 'self')

@@ -15,6 +15,8 @@ interface FoundingPolicyDeps {
   >
   /** Whether the seeds are addresses that cannot change, so that they will never include this member. */
   readonly hasLiteralSeeds: boolean
+  /** Whether the seeds come from a lookup, such as DNS, that may list this member later. */
+  readonly mayBeListed: boolean
   /** Whether members that have outlived an earlier process may have this member's address as their seed. */
   readonly mayBeSeed: boolean
   /** Counts the packets that have arrived for another member. */
@@ -34,6 +36,7 @@ interface FoundingPolicyDeps {
  *     itself, and others that are not running    briefly, for seeds that start at the same time
  *     one that is running but has not responded  for that seed, up to `joinTimeoutMs`
  *     literal addresses, without its own         for a seed, because no other member can find it
+ *     a lookup that does not list it yet         until it is listed, up to `joinTimeoutMs`
  *     any others                                 for `aloneMs`
  *
  * A brief wait lasts `aloneMs` if packets arrive for an earlier process at this address. Their senders contact
@@ -70,7 +73,8 @@ export class FoundingPolicy {
 
   /** Returns whether a seed must respond before a ring is founded, and contacts the seeds if so. */
   awaitsSeed(): boolean {
-    if (this.requiredSeeds.length + this.lateSeeds.length === 0) return this.awaitsFormerPeers
+    if (this.requiredSeeds.length + this.lateSeeds.length === 0)
+      return this.awaitsFormerPeers || this.awaitsListing
     this.deps.joiner.contactMissing()
     this.reportWait()
     return true
@@ -79,7 +83,8 @@ export class FoundingPolicy {
   /** Returns whether this member may still find members that have had a ring open for longer. */
   isSearching(): boolean {
     const endsAt = Math.min(this.aloneUntil(), this.firstPeerAt + FURTHER_PEERS_MS)
-    if (this.deps.runtime.now() < endsAt || this.awaitsFormerPeers) return true
+    if (this.deps.runtime.now() < endsAt || this.awaitsFormerPeers || this.awaitsListing)
+      return true
     return this.requiredSeeds.length + this.lateSeeds.length > 0
   }
 
@@ -113,6 +118,16 @@ export class FoundingPolicy {
     if (counters.droppedTarget === 0 || this.hasMetPeer || this.aloneUntil() === -Infinity)
       return false
     return runtime.now() < this.startedAt + settings.aloneMs
+  }
+
+  /**
+   * A lookup that lacks this member may lack the others too. The member stays ready meanwhile, because
+   * some platforms list only ready members.
+   */
+  private get awaitsListing(): boolean {
+    const { mayBeListed, settings, joiner, runtime } = this.deps
+    if (!mayBeListed || this.hasMetPeer || settings.isAloneMsSet || joiner.hasRegistry) return false
+    return runtime.now() < this.startedAt + settings.joinTimeoutMs && !joiner.isListed
   }
 
   private get hasMetPeer(): boolean {

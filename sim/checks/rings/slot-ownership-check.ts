@@ -28,8 +28,8 @@ export interface CheckedMember {
   /** The slot placement that this member has computed. */
   readonly ring: Pick<Ring, 'ownerOfSlot' | 'loads'>
   readonly ringMembers: Pick<RingMembers, 'isUnannounced'>
-  /** Whether the member founds no ring, because it waits for a seed that it has not reached. */
-  readonly isAwaitingSeed?: boolean
+  /** The time since the member last founded no ring because it waited for a seed, or for its listing. */
+  readonly sinceSeedWaitMs?: number
   /** Returns true if the member believes that it may act as the owner of the slot right now. */
   acts(slot: number): boolean
 }
@@ -506,8 +506,8 @@ export class SlotOwnershipCheck {
       // Tolerate a short gap or overlap, because the slot may be in the middle of a handoff.
       if (owners.length === 1 || !(this.now - since > MAX_OVERLAP_MS)) continue
       if (owners.length > 1 && this.lastingOwners(slot).length < 2) continue
-      const isWanted = members.some(({ ring, ownership, isAwaitingSeed }) => {
-        const mayOwn = ownership.hasSyncedClaims || !isAwaitingSeed
+      const isWanted = members.some(({ ring, ownership, sinceSeedWaitMs = Infinity }) => {
+        const mayOwn = ownership.hasSyncedClaims || sinceSeedWaitMs > checkedRing.ownedMs
         return mayOwn && ring.ownerOfSlot(slot) !== undefined
       })
       if (!isWanted || !canOwn(inRing, members, slot)) continue

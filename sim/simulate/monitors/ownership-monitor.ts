@@ -213,7 +213,7 @@ class MonitoredOwnershipRunner extends OwnershipProtocolRunner implements Checke
    * True if the member has left the ring, or if the ring has been replaced by one with new options.
    */
   hasClosed = false
-  isAwaitingSeed = false
+  private seedAwaitedAt = -Infinity
   onClose: (() => void) | undefined
   private readonly clock: { now(): number }
 
@@ -234,7 +234,13 @@ class MonitoredOwnershipRunner extends OwnershipProtocolRunner implements Checke
   }
 
   override awaitsSeed(): boolean {
-    return (this.isAwaitingSeed = super.awaitsSeed())
+    const awaitsSeed = super.awaitsSeed()
+    if (awaitsSeed) this.seedAwaitedAt = this.clock.now()
+    return awaitsSeed
+  }
+
+  get sinceSeedWaitMs(): number {
+    return this.clock.now() - this.seedAwaitedAt
   }
 
   override close(silent: boolean): void {
