@@ -169,7 +169,7 @@ for (const [name, relay] of Object.entries(BUILDS)) {
 
   t.test(`mixed mode works beside a member of the ${name} version without keys`, async (t) => {
     const members = await startCluster(t, [current, previous, relay, current], (_, index) => {
-      return index === 2 ? {} : { keys, unencrypted: 'allow' }
+      return index === 2 ? { unencrypted: 'allow' } : { keys, unencrypted: 'allow' }
     })
     const [first, second, plain] = members
     await checkTraffic(t, members)
