@@ -30,7 +30,7 @@ export async function explain(args: readonly string[], terminal: Terminal): Prom
   const [about = '', ...others] = positionals
   rejectPositionals(others)
   const options = outsideOptions(values, terminal)
-  const member = connectToMember(values, terminal)
+  const member = connectToMember(values)
   const explanation = await member.ask(
     (endpoint) => askExplanation(endpoint, options, about),
     `explain/${encodeSegment(about)}`,

@@ -55,7 +55,7 @@ export async function keys(args: readonly string[], terminal: Terminal): Promise
     if (value === undefined) throw new UsageError(`keys ${verb}: --${flag} is required`)
     return value
   }
-  const member = connectToMember(values, terminal)
+  const member = connectToMember(values)
   needed('key-file')
   const options = outsideOptions(values, terminal)
   if (verb === 'list') {

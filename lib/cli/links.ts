@@ -39,7 +39,7 @@ const MAX_COLUMNS = 16
 export async function links(args: readonly string[], terminal: Terminal): Promise<number> {
   const values = parseFlags(args, JSON_FLAGS)
   const options = outsideOptions(values, terminal)
-  const member = connectToMember(values, terminal)
+  const member = connectToMember(values)
   const { all: asked, silent } = await fetchStatuses(member, options, (one) => {
     const { id, troubles } = summaryOf(one)
     return { id, troubles: troubles.filter(({ isFault }) => isFault), ways: pathsOf(one) }

@@ -36,7 +36,7 @@ const FLAGS = { ...JSON_FLAGS, all: { type: 'boolean' } } as const
 export async function status(args: readonly string[], terminal: Terminal): Promise<number> {
   const values = parseFlags(args, FLAGS)
   const options = outsideOptions(values, terminal)
-  const member = connectToMember(values, terminal)
+  const member = connectToMember(values)
   let printed = 0
   // Some problems, such as failing workers, are known only to the member that has them.
   const {

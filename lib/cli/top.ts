@@ -49,7 +49,7 @@ const STEPS: Readonly<Record<string, number>> = {
 /** Runs `gyre top` and resolves with the exit code. */
 export async function top(args: readonly string[], terminal: Terminal): Promise<number> {
   const values = parseFlags(args, MEMBER_FLAGS)
-  const member = connectToMember(values, terminal, RESPONSE_TIMEOUT_MS)
+  const member = connectToMember(values, RESPONSE_TIMEOUT_MS)
   const options = outsideOptions(values, terminal)
   const over = new AbortController()
   const signal = AbortSignal.any([terminal.interrupted, over.signal])

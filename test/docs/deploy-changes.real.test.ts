@@ -34,7 +34,7 @@ t.test('the commands of the guide rename a type, and rename it back', async (t) 
     const own: Record<string, string> = {
       visits: name,
       'visits.jsonl': file,
-      '10.0.0.5:9700': address,
+      'localhost:9700': address,
       'admin.token': join(folder, 'token'),
     }
     const argsOf = (line: string): string[] => line.split(' ').map((word) => own[word] ?? word)

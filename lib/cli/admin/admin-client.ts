@@ -27,7 +27,8 @@ export const ADDRESS_HELP: string = `\
 
 export const TOKEN_HELP = `\
   --token-file FILE     File with the admin token (default: the GYRE_TOKEN_FILE environment
-                        variable). Required to query an admin server other than on loopback.`
+                        variable). Required to query an admin server other than on loopback, which
+                        receives the token only if --member starts with http:// or https://.`
 
 export const CONNECTION_HELP: string = `${ADDRESS_HELP}
   --key-file FILE       File with the cluster's encryption keys. Required only if --member is the
@@ -55,7 +56,7 @@ export function tokenFileFrom(flags: { readonly 'token-file'?: string }): string
   return flags['token-file'] ?? (process.env.GYRE_TOKEN_FILE || undefined)
 }
 
-/** Creates the client that the flags describe, and warns if it would expose the admin token. */
+/** Creates the client that the flags describe. */
 export function connectToAdmin(
   flags: Partial<Readonly<Record<keyof typeof CONNECTION_FLAGS, string>>>,
   terminal: Terminal,
@@ -63,20 +64,7 @@ export function connectToAdmin(
   const [url, tokenFile] = [addressFrom(flags), tokenFileFrom(flags)]
   const options = outsideOptions(flags, terminal)
   const locate = (): Promise<string | undefined> => locateAdminServer(url, options)
-  const admin = new AdminClient({ url, tokenFile, locate })
-  if (tokenFile !== undefined) warnOfExposedToken(admin, terminal)
-  return admin
-}
-
-export function warnOfExposedToken(
-  { isPlaintextRemote, host }: AdminClient,
-  terminal: Terminal,
-): void {
-  if (!isPlaintextRemote) return
-  const way = `ssh -L 9700:${host} HOST`
-  terminal.err(
-    `warning: the admin token is sent to ${host} in plaintext; to protect it, run '${way}' and use --member localhost:9700`,
-  )
+  return new AdminClient({ url, tokenFile, locate })
 }
 
 /** The error for a request that an admin server has denied because of the client's credentials. */
@@ -111,6 +99,8 @@ export class AdminClient {
   private locate: AdminClientOptions['locate']
   private readonly headers: Readonly<Record<string, string>>
   private readonly timeoutMs: number
+  /** Whether the user has written the scheme, and has thereby chosen whether to use plaintext. */
+  private readonly hasScheme: boolean
 
   /**
    * `tokenFile` is required for actions.
@@ -125,14 +115,19 @@ export class AdminClient {
       throw new UsageError(`--member: expected HOST:PORT or http://HOST:PORT, got "${url}"`)
     }
     this.url = new URL(base)
+    this.hasScheme = full === url
     this.headers =
       tokenFile === undefined ? {} : { authorization: `Bearer ${readHeaderValue(tokenFile)}` }
   }
 
-  /** Whether requests cross the network in plaintext, that is, over plain HTTP to another host. */
-  get isPlaintextRemote(): boolean {
-    const { protocol, host, hostname } = this.url
-    return protocol === 'http:' && hostname !== 'localhost' && !isLoopback(host)
+  /**
+   * Whether the admin token would cross the network in plaintext without the user's consent. Requests are
+   * then sent without the token, because the address may be a cluster port, or the status may be public.
+   */
+  private get withholdsToken(): boolean {
+    const { host, hostname } = this.url
+    const isRemote = hostname !== 'localhost' && !isLoopback(host)
+    return isRemote && !this.hasScheme && 'authorization' in this.headers
   }
 
   /** The host and port of the admin server. */
@@ -227,7 +222,8 @@ export class AdminClient {
   }
 
   private async fetch(path: string, init: RequestInit): Promise<Response> {
-    const headers = { ...this.headers, ...(init.headers as Record<string, string>) }
+    const own = this.withholdsToken ? {} : this.headers
+    const headers = { ...own, ...(init.headers as Record<string, string>) }
     // Never follow a redirect, because it could send the token or state values to another host.
     const asked = fetch(new URL(path, this.url), { ...init, headers, redirect: 'manual' })
     const { locate } = this
@@ -248,6 +244,12 @@ export class AdminClient {
     const why = (await this.readBody(answer)).trim()
     if (answer.status < 400) throw this.unreachable(new Error('unexpected redirect'))
 
+    if (answer.status === 401 && this.withholdsToken) {
+      const problem = `${this.host} requires the admin token, which was not sent because it would cross the network in plaintext`
+      const tunnel = `run 'ssh -L 9700:${this.host} HOST' and use --member localhost:9700`
+      const consent = `use --member http://${this.host} if you trust the network`
+      throw new AccessDeniedError('BAD_OPTION', `${problem}; ${tunnel}, or ${consent}`)
+    }
     const advice = answer.status === 401 ? '; pass the admin token with --token-file' : ''
     const fallback = answer.status === 503 ? 'BUSY' : 'BAD_OPTION'
     const code = (answer.headers.get('gyre-error') ?? fallback) as GyreErrorCode

@@ -1,29 +1,18 @@
 import type { Endpoint } from '../../base/endpoint.js'
 import { GyreError } from '../../base/error.js'
 import type { ClusterStatus } from '../../cluster/index.js'
-import type { Terminal } from '../../terminal/index.js'
-import {
-  AccessDeniedError,
-  AdminClient,
-  addressFrom,
-  tokenFileFrom,
-  warnOfExposedToken,
-} from './admin-client.js'
+import { AccessDeniedError, AdminClient, addressFrom, tokenFileFrom } from './admin-client.js'
 import { resolveMember } from './admin-locator.js'
 
 /**
- * Creates the client that the flags describe, and warns if it would expose the admin token.
+ * Creates the client that the flags describe.
  * @throws UsageError
  */
 export function connectToMember(
   flags: Partial<Readonly<Record<'member' | 'at' | 'token-file', string>>>,
-  terminal: Terminal,
   timeoutMs?: number,
 ): MemberClient {
-  const tokenFile = tokenFileFrom(flags)
-  const member = new MemberClient(addressFrom(flags), timeoutMs, tokenFile)
-  if (tokenFile !== undefined) warnOfExposedToken(member.admin, terminal)
-  return member
+  return new MemberClient(addressFrom(flags), timeoutMs, tokenFileFrom(flags))
 }
 
 /**

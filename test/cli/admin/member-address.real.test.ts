@@ -1,12 +1,15 @@
 import dns from 'node:dns'
+import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { join as pathTo } from 'node:path'
 import t from 'tap'
 import { ADMIN_ADDRESS_TOPIC } from '../../../lib/base/admin-address.js'
 import { run } from '../../../lib/cli/dispatch.js'
 import { newKey } from '../../../lib/index.js'
 import { observe } from '../../../lib/observe/index.js'
-import { startAdminServer } from '../../support/admin-server.js'
+import { TOKEN, startAdminServer } from '../../support/admin-server.js'
 import { SharedStore, register } from '../../support/accounts.js'
 import { join } from '../../support/real-cluster.js'
 import { until } from '../../support/until.js'
@@ -38,6 +41,36 @@ t.test('the admin commands accept the cluster address of a member', async (t) =>
   await until(() => terminal.lines.length > 0)
   terminal.interrupt()
   t.equal(await monitoring, 0)
+})
+
+t.test('another host receives the admin token in plaintext only after http://', async (t) => {
+  const tokenFile = pathTo(t.testdir({ token: TOKEN }), 'token')
+  const received = new Set<string | undefined>()
+  const server = createServer(({ headers }, response) => {
+    received.add(headers.authorization)
+    response.writeHead(401).end()
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.teardown(() => server.close())
+  const { port } = server.address() as AddressInfo
+  // This address reaches the local host, but the client does not recognise it as loopback.
+  const remote = `[::ffff:7f00:1]:${port}`
+  const send = (command: string, member: string): Promise<string> => {
+    received.clear()
+    return gyre(...command.split(' '), '--member', member, '--token-file', tokenFile)
+  }
+  for (const command of ['status', 'entities list carts', 'set colour red']) {
+    t.match(
+      await send(command, remote),
+      /^64 .*in plaintext; run 'ssh -L .*--member http:/,
+      command,
+    )
+    t.same([...received], [undefined])
+    for (const member of [`http://${remote}`, `127.0.0.1:${port}`]) {
+      await send(command, member)
+      t.same([...received], [`Bearer ${TOKEN}`], member)
+    }
+  }
 })
 
 t.test('the cluster address of an encrypted cluster requires the encryption key', async (t) => {

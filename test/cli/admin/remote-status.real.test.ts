@@ -49,14 +49,16 @@ t.test('every command reads the status from another host with the token', option
     [`keys list --key-file ${key}`, /1 of 1/],
     ['plan jobs', /slots/],
   ] as const) {
-    const output = await gyre(`${command} ${member} --token-file ${token}`)
-    t.match(output, /^0 warning: the admin token is sent/, command)
+    const output = await gyre(`${command} --member http://${SERVER}:9700 --token-file ${token}`)
+    t.match(output, /^0 /, command)
     t.match(output, expected, command)
   }
   const denial = /^64 .*need that token.*--public-status.*pass the admin token with --token-file/
   for (const command of ['status', 'plan jobs']) t.match(await gyre(`${command} ${member}`), denial)
-  t.match(await gyre(`status --member ${SERVER}:9701`), /^0 .*as seen by b/)
-  const variables = [`GYRE_PAGE=${SERVER}:9700`, `GYRE_TOKEN_FILE=${token}`]
+  const refusal = /^64 .*would cross the network in plaintext/
+  t.match(await gyre(`status ${member} --token-file ${token}`), refusal)
+  t.match(await gyre(`status --member ${SERVER}:9701 --token-file ${token}`), /^0 .*as seen by b/)
+  const variables = [`GYRE_PAGE=http://${SERVER}:9700`, `GYRE_TOKEN_FILE=${token}`]
   t.match(await gyre('explain', ...variables), /a is alive/)
   t.equal(await gyre('completion ids', ...variables), '0 a\n')
 })
