@@ -1,3 +1,6 @@
+/** All members probe a store as this holder. Its lease protects nothing, so a store may always grant it. */
+export const PROBE_HOLDER = 'gyre:probe/1'
+
 /** The slots of a `LeaseBatch` that are requested under one fencing token. */
 export interface LeaseTerm {
   /** The previous lease holder, as in `LeaseRequest`. */

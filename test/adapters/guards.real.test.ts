@@ -1,6 +1,7 @@
 import { RESP_TYPES, createClient } from '@redis/client'
 import pg from 'pg'
 import t from 'tap'
+import { PROBE_HOLDER } from '../../lib/base/lease-batches.js'
 import { joinCluster } from '../../lib/index.js'
 import { redisLeases } from '../../lib/adapters/redis/index.js'
 import { redisGuard, sqlGuard, tokenKeyOf, type Evaluate } from '../../lib/adapters/guards.js'
@@ -13,6 +14,20 @@ import {
 import { noPostgres, startPostgres } from '../support/postgres.js'
 import { noRedis, startRedis } from '../support/redis.js'
 import { until } from '../support/until.js'
+
+/** Returns a lease store for which the server's clock stands still at the given Unix time in seconds. */
+function leasesAt(evaluate: Evaluate, seconds: number) {
+  const frozen: Evaluate = (script, keys, args) => {
+    return evaluate(script.replace("redis.call('TIME')", `{ ${seconds}, 0 }`), keys, args)
+  }
+  return redisLeases({ evaluate: frozen })
+}
+
+/** Moves the first request of each ring into the past, so that the ring's first lease period is over. */
+async function openRings(evaluate: Evaluate, ...rings: string[]): Promise<void> {
+  for (const ring of rings)
+    await leasesAt(evaluate, 1).acquireBatch({ ring, holder: 'a/1', ttlMs: 1, terms: [] })
+}
 
 t.test('sqlGuard', { skip: noPostgres }, async (t) => {
   const server = await startPostgres()
@@ -176,14 +191,10 @@ t.test('redisGuard and redisLeases', { skip: noRedis }, async (t) => {
     async (t) => {
       const evaluate: Evaluate = (script, keys, args) =>
         client.eval(script, { keys, arguments: args })
+      await openRings(evaluate, 'c/r', 'c/other', 'c/batches', 'c/clock')
       await checkLeaseContract(t, redisLeases({ evaluate }))
       await checkLeaseBatches(t, redisLeases({ evaluate }))
-      await checkClockSetBack(t, (seconds) => {
-        const frozen: Evaluate = (script, keys, args) => {
-          return evaluate(script.replace("redis.call('TIME')", `{ ${seconds}, 0 }`), keys, args)
-        }
-        return redisLeases({ evaluate: frozen })
-      })
+      await checkClockSetBack(t, (seconds) => leasesAt(evaluate, seconds))
       t.throws(() => redisLeases({ evaluate: 7 as never }), { code: 'BAD_OPTION' })
       t.throws(() => redisLeases({ evaluate, prefx: 'x' } as never), { message: /prefix/ })
       // Two members divide the slots of a ring, and one takes over all slots when the other crashes.
@@ -204,6 +215,36 @@ t.test('redisGuard and redisLeases', { skip: noRedis }, async (t) => {
       t.ok(await rings[0].runSlot(rings[0].owned[0], ({ check }) => check()))
       await one.close()
       await until(() => rings[1].owned.length === 16)
+    },
+  )
+
+  t.test(
+    'a server that may have forgotten leases grants no new one for a lease period',
+    async (t) => {
+      const evaluate: Evaluate = (script, keys, args) =>
+        client.eval(script, { keys, arguments: args })
+      const ask = async (seconds: number, holder: string, slots: number[], more = {}) => {
+        const request = { ring: 'c/forgetful', holder, giver: '', token: 5n, ttlMs: 10_000, slots }
+        return (await leasesAt(evaluate, seconds).acquire({ ...request, ...more })).slots
+      }
+      const key = 'gyre:leases:c/forgetful'
+      t.same(await ask(100, 'a/1', [1, 2]), [], 'a new ring looks like a forgotten one')
+      t.same(await ask(109, 'a/1', [1, 2]), [])
+      t.same(await ask(110, 'a/1', [1, 2]), [1, 2])
+      t.same(await ask(125, 'a/1', [3, 4]), [3, 4])
+
+      // Another process of the server has restored this data, which may lack the latest leases.
+      await client.hSet(key, 'server', `${'0'.repeat(40)} 0`)
+      const rival = { token: 9n }
+      t.same(await ask(130, 'b/1', [1, 5], rival), [], 'no expired or unknown lease is granted')
+      t.same(await ask(130, 'a/1', [2, 3]), [3], 'only an unexpired lease is renewed')
+      t.same(await ask(130, 'b/1', [4], { ...rival, giver: 'a/1' }), [4], 'or handed off')
+      t.same(await ask(140, 'b/1', [1, 5], rival), [1, 5])
+
+      await client.del(key)
+      t.same(await ask(141, 'c/1', [1]), [], 'an evicted lease is not granted again')
+      t.same(await ask(141, PROBE_HOLDER, [9]), [9], 'a probe shows that the server works')
+      t.same(await ask(151, 'c/1', [1]), [1])
     },
   )
 
@@ -246,6 +287,7 @@ t.test('redisGuard and redisLeases', { skip: noRedis }, async (t) => {
         }
         await t.rejects(guard.run(key, '5', 'SET', 'x'), refused, key)
       }
+      await openRings(evaluate, 'c/r')
       const request = { ring: 'c/r', holder: 'a/1', giver: '', slots: [1], token: 5n, ttlMs: 100 }
       t.same(await redisLeases({ evaluate }).acquire(request), { slots: [1], seen: 0n })
     },

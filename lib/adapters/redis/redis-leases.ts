@@ -1,4 +1,4 @@
-import { createLeaseMethods } from '../../base/lease-batches.js'
+import { PROBE_HOLDER, createLeaseMethods } from '../../base/lease-batches.js'
 import { checkOptionNames } from '../../base/option-validation.js'
 import { resolveTimeout } from '../../entities/stores/batching/index.js'
 import {
@@ -43,23 +43,35 @@ const TOKEN_DIGITS = 19
  *
  * If the server's clock is set back, a lease may expire more than one lease period from now. The
  * script shortens such a lease, which would otherwise block the slot until the clock caught up.
+ *
+ * The field `server` contains the server's `run_id` and the time at which the ring opens. If the field is
+ * missing or names another process, leases may have been forgotten, and their holders may still be
+ * working. For one lease period, the script then only renews and hands off the unexpired leases.
  */
-const ACQUIRE = `
+const ACQUIRE: string = `
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local holder = ARGV[1]
 local latest = string.format('%.0f', now + ARGV[2])
+local info = redis.pcall('INFO', 'server')
+local run = type(info) == 'string' and string.match(info, 'run_id:(%x+)') or '-'
+local known, opens = string.match(redis.call('HGET', KEYS[1], 'server') or '', '^(%S+) (%d+)$')
+if known ~= run or tonumber(opens) > tonumber(latest) then
+  opens = latest
+  redis.call('HSET', KEYS[1], 'server', run .. ' ' .. opens)
+end
+local open = tonumber(opens) <= now or holder == '${PROBE_HOLDER}'
 local granted, seen = {}, ''
 for i = 3, #ARGV, 3 do
   local token, giver = ARGV[i], ARGV[i + 1]
   local mine = token .. ' ' .. latest .. ' ' .. holder
   for slot in string.gmatch(ARGV[i + 2], '%S+') do
     local lease = redis.call('HGET', KEYS[1], slot)
-    local free = not lease
+    local free = open and not lease
     if lease then
       local was, ends, who = string.match(lease, '^(%d+) (%d+) (.*)$')
       free = (who == holder and was == token) or (who == giver and was <= token)
-        or (tonumber(ends) <= now and was < token)
+      if tonumber(ends) <= now then free = open and (free or was < token) end
       if not free and was > seen then seen = was end
       if not free and tonumber(ends) > tonumber(latest) then
         redis.call('HSET', KEYS[1], slot, was .. ' ' .. latest .. ' ' .. who)
@@ -79,9 +91,9 @@ return { seen, granted }
  * expire by the server's clock, so the members' clocks do not need to agree. Each request is
  * processed atomically.
  *
- * If the server loses recent writes in a restart or a failover, it can grant a slot to a second
- * member while the first is still working. The two members can then overlap for up to
- * `stopAfterMs`. Use a fencing guard to protect your data against this.
+ * After a restart, a failover or an eviction, the server may have forgotten a lease. It therefore grants
+ * no new lease for one lease period, which also delays the first start of a ring. To detect a restart
+ * that has restored older data, the Redis user needs permission to call `INFO`.
  *
  * @example
  * const store = redisLeases({ client: new Redis(process.env.REDIS_URL) })
