@@ -1,4 +1,5 @@
 import { Cron, CronPattern } from 'croner'
+import { LRU } from 'tiny-lru'
 import { badOption, errorMessage } from '../../base/error.js'
 import { formatValue } from '../../base/option-validation.js'
 
@@ -21,6 +22,11 @@ const ZONE_ABBREVIATION = /^(?!UTC|GMT)[A-Z]{3}$/i
  */
 const PORTABLE_QUESTION_MARK = /^([^\s?]+\s+){2,3}\S+\s+[^\s?]+\s+([^\s\d]|[#/]\d)+$/
 
+/** One run needs the same two times about ten times, and croner calls `Intl` repeatedly for each time. */
+const nextTimes = new LRU<number>(20_000)
+/** Creating a formatter takes longer than the rest of a declaration. */
+const validZones = new LRU<true>(1_000)
+
 export function isSameTiming(one: Timing, other: Timing): boolean {
   return (
     one.expression === other.expression &&
@@ -31,7 +37,11 @@ export function isSameTiming(one: Timing, other: Timing): boolean {
 
 /** Returns the first due time after `after`, or Infinity if there is none. */
 export function nextTime(timing: Timing, after: number): number {
-  return parse(timing)(after)
+  // Due times are whole seconds.
+  const key = `${Math.floor(after / 1_000)} ${timing.timezone} ${timing.expression}`
+  const time = nextTimes.get(key) ?? parse(timing)(after)
+  nextTimes.set(key, time)
+  return time
 }
 
 /** Returns the latest due time up to `until`. `first` must be a due time that is not after `until`. */
@@ -92,8 +102,11 @@ export function checkTiming(context: string, timing: Timing): void {
 }
 
 function isTimeZone(timeZone: unknown): boolean {
+  if (typeof timeZone !== 'string') return false
   try {
-    return typeof timeZone === 'string' && Boolean(new Intl.DateTimeFormat('en', { timeZone }))
+    if (!validZones.has(timeZone)) Intl.DateTimeFormat('en', { timeZone })
+    validZones.set(timeZone, true)
+    return true
   } catch {
     return false
   }
