@@ -36,11 +36,15 @@ const SHAPES = {
  * - `baseline` does the work with which the CPU time of the operation is compared, if there is any.
  */
 const KINDS = {
-  counters({ keys }) {
+  /** With `isNested`, a call also adds to a second counter, and the first counts only what that confirms. */
+  counters({ keys, isNested }) {
     class Counter extends gyre.Entity {
       state = { count: 0 }
       add() {
         return ++this.state.count
+      }
+      async addBoth() {
+        this.state.count = await this.env.type.get(`second ${this.key}`).add()
       }
       read() {
         return this.state.count
@@ -57,7 +61,8 @@ const KINDS = {
       await Promise.all(range(100).map(read))
       return sum
     }
-    const call = (type, number) => type.get(`k${(number * KEY_STRIDE) % keys}`).add()
+    const method = isNested ? 'addBoth' : 'add'
+    const call = (type, number) => type.get(`k${(number * KEY_STRIDE) % keys}`)[method]()
     return { Class: Counter, call, countEffects }
   },
 
@@ -143,7 +148,9 @@ const COMMANDS = {
       })
       const pool = url && new pg.Pool({ connectionString: url, idleTimeoutMillis: 0 })
       const store = pool ? gyre.postgresStore({ pool }) : gyre.memoryStore()
-      types.push(gyre.entities(cluster, service.kind, kind.Class, { ...kind.options, store }))
+      const env = {}
+      env.type = gyre.entities(cluster, service.kind, kind.Class, { ...kind.options, store, env })
+      types.push(env.type)
       clusters.push(cluster)
     }
     while (!clusters.every(isStable)) await sleep(50)

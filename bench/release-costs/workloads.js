@@ -1,5 +1,7 @@
 /** No cost may exceed that of the previous release by more than this ratio. */
 export const MAX_RATIO = 1.1
+/** A turn lists a nested write in its own record first, whereas release 0.9.0 only verifies that record. */
+const NESTED_WRITE = { maxRatio: 1.75 }
 
 /** The costs of one operation. A service without a database has only the first three. */
 export const COSTS = {
@@ -47,6 +49,17 @@ export const SERVICES = [
       // Each caller waits for its result, so that the batches do not depend on the machine's load.
       'Write, at most 3,000 per second': { callers: 3, count: 120, pauseMs: 1 },
       'Write, 63 callers': { callers: 63, count: 1_260 },
+    },
+  },
+  {
+    group: 'steady',
+    kind: 'counters',
+    isNested: true,
+    keys: 10_000,
+    warmUp: { callers: 63, count: 15_000 },
+    workloads: {
+      'Nested write, 3 callers': { callers: 3, count: 60, pauseMs: 1, ...NESTED_WRITE },
+      'Nested write, 63 callers': { callers: 63, count: 504, ...NESTED_WRITE },
     },
   },
   {
@@ -102,6 +115,17 @@ export const SERVICES = [
     workloads: {
       'Write on PostgreSQL, 3 callers': { callers: 3, count: 90 },
       'Write on PostgreSQL, 63 callers': { callers: 63, count: 630 },
+    },
+  },
+  {
+    group: 'postgres',
+    kind: 'counters',
+    isNested: true,
+    keys: 1_000,
+    warmUp: { callers: 63, count: 6_000 },
+    workloads: {
+      'Nested write on PostgreSQL, 3 callers': { callers: 3, count: 30, ...NESTED_WRITE },
+      'Nested write on PostgreSQL, 63 callers': { callers: 63, count: 252, ...NESTED_WRITE },
     },
   },
   {
