@@ -56,6 +56,7 @@ const RETRY = {
   isQueued: 12,
   isFull: 13,
   hasWaited: 14,
+  isUnlisted: 15,
 } as const
 
 /** Wire version 1 appends this text to the method of a call with an id. */
@@ -226,6 +227,7 @@ function encodeRetry(retry: Retry): Uint8Array {
     .number(RETRY.isFull, retry.isFull ? 1 : 0)
     .number(RETRY.hasWaited, retry.hasWaited ? 1 : 0)
     .number(RETRY.isQueued, retry.isQueued ? 1 : 0)
+    .number(RETRY.isUnlisted, retry.isUnlisted ? 1 : 0)
     .finish()
 }
 
@@ -237,6 +239,7 @@ function readRetry(reader: FieldReader): Retry | undefined {
     else if (field === RETRY.isLasting) retry.isLasting = reader.number() > 0
     else if (field === RETRY.isBusy) retry.isBusy = reader.number() > 0
     else if (field === RETRY.isQueued) retry.isQueued = reader.number() > 0
+    else if (field === RETRY.isUnlisted) retry.isUnlisted = reader.number() > 0
     else if (field === RETRY.isFull) retry.isFull = reader.number() > 0
     else if (field === RETRY.hasWaited) retry.hasWaited = reader.number() > 0
     else if (field === RETRY.maxWaitMs) retry.maxWaitMs = reader.number() || undefined

@@ -42,6 +42,8 @@ export const FLAG = {
   late: 4_096,
   /** The call only renews its id, and never runs. */
   renewal: 8_192,
+  /** The calling turn has not listed this nested call in its record, so the call must not commit a change. */
+  unlisted: 16_384,
 } as const
 
 /** One attempt to call a method of an entity. `caller`, `seq` and `step` identify the call. */
@@ -113,6 +115,8 @@ export interface Retry {
   readonly lost?: Process | undefined
   /** Whether the response comes from another process instance than the attempt has named. */
   readonly hasRestarted?: boolean | undefined
+  /** Whether the call has the flag `unlisted`, but its method changes entities. */
+  readonly isUnlisted?: boolean | undefined
   /** The member that is believed to own the key. */
   readonly owner?: string | undefined
   /** A later `startedAt` for the next attempt, because the caller's clock seems to be behind. */
@@ -210,7 +214,15 @@ export class OwnerLostError extends Error {
 }
 
 /** Returns a nested call to its turn, or a message to its outbox, because the store is full. */
-export class NoRoomError extends Error {}
+export class NoRoomError extends Error {
+  /** Whether an attempt of the call may have changed an entity. */
+  readonly mayHaveRun: boolean
+
+  constructor(reason: string, mayHaveRun: boolean) {
+    super(reason)
+    this.mayHaveRun = mayHaveRun
+  }
+}
 
 const unfinishedCallErrors = new WeakSet<Error>()
 

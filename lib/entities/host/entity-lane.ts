@@ -16,6 +16,7 @@ import { dropped, mapLogs, withRechecks } from '../logs/log-changes.js'
 import { BACKLOG, isBacklogged } from '../logs/log-turn.js'
 import { type EntityRecord, emptyRecord, rowOf } from '../records/entity-record.js'
 import { failedTasksOf, forgetKept } from '../records/kept-tasks.js'
+import { hasOpenTurns, holdFor } from '../records/open-turns.js'
 import {
   discardFinished,
   findOutcome,
@@ -48,15 +49,19 @@ import {
   type Waiter,
   hasCaller,
   isRewrite,
+  storedTurnOf,
 } from './lane-host.js'
 import type { Lane, QueueEntry, WorkKind } from './lane-scheduler.js'
 import { LaneWaits } from './lane-waits.js'
+import { UNLISTED } from './listing-request.js'
 import { recordCallId, recordReceipt } from './outcome-records.js'
 import { PendingRewrite } from './rewrites.js'
 import type { Requester, RoomRequests } from './room-requests.js'
+import { RunningTurn, turnIdOfJob } from './running-turn.js'
 import { StoreOperation } from './store-operation.js'
 
 const MOVING: Retry = { retry: 'the entity is moving to another member' }
+const HELD: Retry = { retry: 'an interrupted turn of the entity must be repeated first' }
 const BACKLOGGED: Retry = { retry: BACKLOG, isLasting: true }
 /** How long a message waits behind the earlier messages of its batch, and so delays other calls. */
 const MAX_BATCH_WAIT_MS = 500
@@ -81,15 +86,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
   /** The working copy, with uncommitted changes. It is discarded if a commit fails. */
   private record: EntityRecord | undefined
   private isDirty = false
-  /** The turn that is running, its job, and the record on which the turn is based. */
-  private running:
-    | {
-        readonly turn: Turn
-        readonly job: Job
-        readonly record: EntityRecord
-        readonly startedAt: number
-      }
-    | undefined
+  private running: RunningTurn | undefined
   private waiting: Waiter[] = []
   private committing: Waiter[] = []
   /** Whether a load or a commit is scheduled or in flight. */
@@ -111,6 +108,7 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
   add(job: Job): void {
     DEV: invariant(!this.isOver, 'a lane that has ended to receive no job')
     if (isRewrite(job.request)) return this.addRewrite(job)
+    if (this.running?.adopt(job)) return
     const { host, queue, entry } = this
     if (!queue.hasRoomFor(job, this.waiting.length + this.committing.length)) {
       const refusal = { retry: `the entity is busy with ${MAX_JOBS} other calls`, isLasting: true }
@@ -199,14 +197,34 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     this.resume()
   }
 
-  async beforeNestedCall(hasCrashed: boolean): Promise<Identity> {
-    DEV: invariant(this.running !== undefined, 'only a running turn to send a nested call')
-    const { job, record } = this.running
+  async beforeNestedCall(hasCrashed: boolean, listed?: string): Promise<Identity> {
+    const { running } = this
+    DEV: invariant(running !== undefined, 'only a running turn to send a nested call')
+    const { job, record, turn } = running
+    // A change at any depth is a change of this turn's own call too.
+    if (listed !== undefined && job.call.flags & FLAG.unlisted) {
+      await running.requestListing()
+      if (turn.hasEnded) throw turn.cancellation
+    }
     const [identity, changes] = storedTurnOf(job)?.identify(record, hasCrashed) ?? [job.call]
     this.update(record, changes)
+    if (listed !== undefined && running.list(listed, identity)) this.touch(record)
     const outcome = await this.confirm(record)
     if (!isRetry(outcome)) return identity
     throw new GyreError('NOT_OWNER', `this turn is discarded and repeated: ${outcome.retry}`)
+  }
+
+  unlist(id: string): void {
+    const { running } = this
+    DEV: invariant(running !== undefined, 'only a running turn to unlist a call')
+    if (!running.unlist(id)) return
+    this.touch(running.record)
+    this.resumeSoon()
+  }
+
+  requestListing(): Promise<void> {
+    DEV: invariant(this.running !== undefined, 'only a running turn to request its listing')
+    return this.running.requestListing()
   }
 
   shortageForNesting(): Shortage | undefined {
@@ -428,11 +446,14 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     const expiredUpTo = this.entity.row === null ? host.wallMs() : record.expiredUpTo
     const tooOld = refuseIfTooOld(call, expiredUpTo)
     if (tooOld !== undefined) return job.resolve(tooOld)
+    if (call.flags & FLAG.unlisted && host.changingMethods.has(call.method))
+      return job.resolve(UNLISTED)
+    if (hasOpenTurns(record) && this.holdsBack(job, record)) return
     const endsAt = hooks === undefined ? job.endsAt : now + call.leftMs
     const alarmAt = request.kind === 'alarm' ? undefined : record.alarm?.at
     const turn = new Turn(host, this, call, endsAt, alarmAt)
     const event = request.kind === 'socket' ? request.event : undefined
-    this.running = { turn, job, record, startedAt: now }
+    this.running = new RunningTurn(host, job, turn, record, now)
     if (hasCaller(request)) host.overload.started(call, now, now - job.arrivedAt, this.waits)
     const trace = job.trace ?? this.host.tracing?.untraced
     const hasEnded =
@@ -440,6 +461,18 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
     if (hasEnded) return this.finish(turn)
     host.scheduler.turns++
     host.handoffs.started(this.entity.slot, this)
+  }
+
+  /** Refuses a job that would overtake the repetition of an interrupted turn. */
+  private holdsBack(job: Job, record: EntityRecord): boolean {
+    const hold = holdFor(record, turnIdOfJob(job, record), this.host.wallMs())
+    if (hold === undefined) return false
+    if (hold === 'started') this.touch(record)
+    this.update(record, storedTurnOf(job)?.withdraw(record))
+    job.outcome = HELD
+    // The commit also starts the worker of an interrupted alarm or callback.
+    this.release(job, record)
+    return true
   }
 
   /** Responds with the outcome of an earlier call or attempt. */
@@ -471,10 +504,11 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
 
   private finish(turn: Turn): void {
     DEV: invariant(this.running?.turn === turn, 'only the running turn to be applied')
-    const { job, record, startedAt } = this.running
-    const { host } = this
+    const { host, running } = this
+    const { job, record, startedAt } = running
     const isAlarm = job.request.kind === 'alarm'
     this.running = undefined
+    running.judge()
     job.outcome = outcomeOf(turn, record, () => host.isLeaving())
     job.isBulky = (job.call.flags & FLAG.durable) !== 0 && turn.isBulky
     host.measureTurn(job, startedAt, turn.hasTimedOut)
@@ -483,9 +517,11 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
       (record === this.record ? host.roomRequests?.forTurn(this, job, turn) : undefined) ??
       (turn.end?.kind === 'noRoom' ? job.outcome : undefined)
     if (refusal !== undefined) job.outcome = refusal
+    if (typeof job.outcome === 'string' && record === this.record) running.reportDivergence()
     // An alarm or a callback that must wait for room has not failed.
     if (refusal && isRetry(refusal)) this.update(record, storedTurnOf(job)?.withdraw(record))
     else if (record === this.record) this.apply(job, turn, record)
+    if (running.settle(job.outcome)) this.touch(record)
     if (turn.output && typeof job.outcome === 'string') this.release(turn.output, record)
     else turn.output?.discard()
     job.trace?.traceCommit(job.outcome)
@@ -577,14 +613,23 @@ export class EntityLane implements Lane, TurnOwner, Interruptible, Requester {
   private update(record: EntityRecord, changes: Work | undefined): void {
     if (changes === undefined) return
     Object.assign(record, changes)
+    this.touch(record)
+  }
+
+  /** Notes a change of a record, which may no longer be the working copy. */
+  private touch(record: EntityRecord): void {
     this.isDirty ||= record === this.record
   }
 
   /** Resolves once the store has committed or verified `record`. */
   private confirm(record: EntityRecord): Promise<Outcome> {
-    // A method may still be on the stack of `resume`. Fake timers can replace `queueMicrotask`.
-    void Promise.resolve().then(() => this.resume())
+    this.resumeSoon()
     return new Promise((resolve) => this.release({ outcome: DONE, resolve }, record))
+  }
+
+  /** A method may still be on the stack of `resume`. Fake timers can replace `queueMicrotask`. */
+  private resumeSoon(): void {
+    void Promise.resolve().then(() => this.resume())
   }
 
   /** Rewrites go first, in their own order, and must not wait for a turn that may be stuck. */
@@ -779,10 +824,6 @@ function appended<T>(list: T[], item: T): T[] {
   if (list.length === 0) return [item]
   list.push(item)
   return list
-}
-
-function storedTurnOf({ request }: Job): StoredTurn | undefined {
-  return request.kind === 'alarm' || request.kind === 'callback' ? request.turn : undefined
 }
 
 function isJob(waiter: Waiter): waiter is Job {

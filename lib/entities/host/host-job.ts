@@ -57,7 +57,7 @@ export class HostJob implements Job, LeafRun {
   member: string | undefined = undefined
   private resultBytes = 0
   private readonly host: JobHost
-  private readonly requester: Attempt
+  private requester: Attempt
   private end: (() => void) | undefined
   private isResolved = false
   private waitLimit: Expiring | undefined
@@ -101,6 +101,12 @@ export class HostJob implements Job, LeafRun {
     DEV: invariant(this.resultBytes === 0 && !this.isResolved, 'a result to be charged once')
     this.resultBytes = outcomeBytes(this.outcome)
     if (this.resultBytes > 0) this.host.results.chargeUncommitted(this.member, this.resultBytes)
+  }
+
+  replaceRequester(next: Attempt): Attempt {
+    const { requester } = this
+    this.requester = next
+    return requester
   }
 
   /** `end` is omitted if the job is part of another run. */

@@ -1,6 +1,6 @@
 import type { Histogram } from '../../membership/core/index.js'
 import type { SlotContext } from '../../index.js'
-import type { Call, Outcome } from '../calls/call.js'
+import type { Attempt, Call, Outcome } from '../calls/call.js'
 import type { CallSearch } from '../logs/call-search.js'
 import type { EntityRecord } from '../records/entity-record.js'
 import type { EntityRow, EntityTable } from '../stores/entity-store.js'
@@ -11,7 +11,7 @@ import type { SocketEvent } from '../sockets/connection.js'
 import type { TaskOutputs } from '../tasks/output/task-outputs.js'
 import type { TurnTrace } from '../turns/turn-tracing.js'
 import type { WakeScheduler } from '../work/wake-scheduler.js'
-import type { WorkHost, WorkRequest } from '../work/work-host.js'
+import type { StoredTurn, WorkHost, WorkRequest } from '../work/work-host.js'
 import type { WorkSupervisor } from './work-supervisor.js'
 import type { CallerFloors } from './caller-floors.js'
 import type { HandoffGuard } from './handoff-guard.js'
@@ -78,11 +78,17 @@ export interface Job extends Waiter {
   readonly lacksMemoryForResult: boolean
   /** Charges the outcome of the job's turn until the job is resolved. */
   chargeResult(): void
+  /** Makes `next` the receiver of the outcome, and returns the previous receiver. */
+  replaceRequester(next: Attempt): Attempt
 }
 
 /** Returns whether somebody waits for the result of a job, which therefore has a deadline and a receipt. */
 export function hasCaller({ kind }: JobRequest): boolean {
   return kind === 'call' || kind === 'socket' || kind === 'self'
+}
+
+export function storedTurnOf({ request }: Job): StoredTurn | undefined {
+  return request.kind === 'alarm' || request.kind === 'callback' ? request.turn : undefined
 }
 
 export function isRewrite(request: JobRequest): request is Rewrite {
@@ -117,6 +123,8 @@ export interface LaneHost extends WorkHost {
   readonly wakes: WakeScheduler
   readonly outputs: TaskOutputs
   readonly handoffs: HandoffGuard
+  /** The methods that have changed an entity in an unlisted call. See `ListingRequest`. */
+  readonly changingMethods: Set<string>
   readonly callerFloors: CallerFloors
   readonly newerStates: NewerStates
   readonly statistics: EntityStatistics

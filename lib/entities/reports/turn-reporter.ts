@@ -111,6 +111,24 @@ export class TurnReporter {
     this.deps.fault(new GyreError('DEADLINE', problem))
   }
 
+  /** Reports an alarm or a callback that has succeeded without a nested change of an earlier attempt. */
+  omitted(call: Call): void {
+    this.diverged(call, 'has succeeded without repeating a nested call of its interrupted attempt')
+  }
+
+  /** Reports a turn that changes the state on which an interrupted alarm or callback was based. */
+  overtook(call: Call, work: string): void {
+    const problem = `was interrupted after a nested call, and ${call.method}() has changed the entity before the repetition`
+    this.diverged({ key: call.key, method: work }, problem)
+  }
+
+  private diverged(call: Pick<Call, 'key' | 'method'>, problem: string): void {
+    const advice = 'check the entities that it calls, and change them with this.send()'
+    const message = `${this.nameOf(call)} ${problem}, so the change of that nested call may not match the state; ${advice}`
+    this.deps.failures.add(call.key, 'call', message)
+    this.deps.fault(new GyreError('CALL_LOST', message))
+  }
+
   /** Reports an unhandled rejection or an uncaught exception that did not end the process. */
   stray(call: Call, cause: unknown, effect: StrayEffect): void {
     const advice = 'await every promise that the method starts, or handle its error'

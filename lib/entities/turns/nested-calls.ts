@@ -10,6 +10,7 @@ import {
   NoRoomError,
   OwnerLostError,
   isRepetitionError,
+  isRetry,
   isUnfinishedCallError,
 } from '../calls/call.js'
 import { digestOf } from '../calls/call-id.js'
@@ -44,6 +45,8 @@ export type Send = (origin: CallOrigin) => Promise<unknown>
 interface NestedOrigin extends Pick<CallOrigin, 'step' | 'startedAt'> {
   /** Names the call in the record of the turn. */
   readonly id: string
+  /** The type and the method that are called. */
+  readonly callee: string
   callId: string | undefined
   inheritedTtlMs?: number
 }
@@ -55,6 +58,7 @@ interface CallingTurn {
   readonly host: {
     readonly definition: { readonly callIdTtlMs: number }
     readonly deadlines: Deadlines
+    readonly changingCallees: Set<string>
   }
   readonly hasReturned: boolean
   readonly hasEnded: boolean
@@ -73,9 +77,12 @@ interface CallingTurn {
 export interface NestingOwner {
   /**
    * Resolves once the state on which the turn is based is committed and known to be current. With
-   * `hasCrashed`, an alarm or a callback also commits that it may have caused a crash.
+   * `hasCrashed`, an alarm or a callback also commits that it may have caused a crash. The call
+   * with the id `listed` is added to the record's list of calls that a repetition must make.
    */
-  beforeNestedCall(hasCrashed: boolean): Promise<Identity>
+  beforeNestedCall(hasCrashed: boolean, listed?: string): Promise<Identity>
+  /** Removes a call that has changed nothing from that list. */
+  unlist(id: string): void
   /** Reports that the turn has started or stopped waiting for nested calls. */
   nesting(isWaiting: boolean): void
 }
@@ -83,6 +90,8 @@ export interface NestingOwner {
 /**
  * Sends the nested calls of one turn, and remembers what has become of them. A repeated turn gives
  * its calls the same identities, so that their receivers respond from receipts.
+ *
+ * Listing a call costs a write, so a call is sent unlisted until its method is known to change entities.
  */
 export class NestedCalls {
   /** The number of calls that have not finished. */
@@ -95,6 +104,7 @@ export class NestedCalls {
   private readonly unfinished: GyreErrorCode[] = []
   /** The number of calls by their target and method. */
   private readonly counts = new Map<string, number>()
+  private readonly ids = new Set<string>()
   /** The total length of the encoded results. */
   private resultLength = 0
   private hasBulkyCallee = false
@@ -130,8 +140,14 @@ export class NestedCalls {
     return this.hasBulkyCallee || isBulky(calls, this.resultLength)
   }
 
+  /** Returns whether the turn has made the call with this id. */
+  has(id: string): boolean {
+    return this.ids.has(id)
+  }
+
   async make(target: string, method: string, send: Send, callId?: string): Promise<unknown> {
     const origin = this.originOf(target, method, callId)
+    this.ids.add(origin.id)
     if (this.pending++ === 0) this.owner.nesting(true)
     let hasFailed = true
     try {
@@ -152,8 +168,11 @@ export class NestedCalls {
     this.counts.set(`${target}.${method}`, count)
     const path = JSON.stringify([call.step, self, method, count])
     const step = createHash('sha256').update(path).digest('base64url').slice(0, 16)
-    const id = (hash32String(target + step, 0) >>> 0).toString(36)
-    const origin: NestedOrigin = { id, step, startedAt: call.startedAt, callId }
+    // The repetitions of a call with an id can be nested in different calls, and then differ in `step`.
+    const name = call.callId === undefined ? step : `${method} ${count}`
+    const id = (hash32String(target + name, 0) >>> 0).toString(36)
+    const callee = `${target.slice(0, target.indexOf('('))}.${method}`
+    const origin: NestedOrigin = { id, callee, step, startedAt: call.startedAt, callId }
     if (callId === undefined && call.callId !== undefined) {
       // A client's repetition has another `caller` and `seq`, and so would not find the receipts.
       origin.callId = digestOf([call.callId, self, method, count])
@@ -176,9 +195,10 @@ export class NestedCalls {
 
   private async send(send: Send, origin: NestedOrigin, hasCrashed = false): Promise<unknown> {
     const { turn } = this
-    const identity = await this.owner.beforeNestedCall(hasCrashed)
+    const isListed = turn.host.changingCallees.has(origin.callee)
+    const identity = await this.owner.beforeNestedCall(hasCrashed, isListed ? origin.id : undefined)
     try {
-      return await send(this.withIdentity(origin, identity))
+      return await send(this.withIdentity(origin, identity, isListed))
     } catch (error) {
       // If this member was paused, another member may have finished the turn, and the check then fails.
       if (error instanceof EarlyStartError && !turn.hasEnded)
@@ -186,11 +206,12 @@ export class NestedCalls {
       // An alarm or a callback has its identity and its count in the record, and can continue.
       if (error instanceof OwnerLostError && identity !== turn.call && !turn.hasEnded)
         return this.send(send, origin, true)
+      if (error instanceof NoRoomError && !error.mayHaveRun) this.unlist(origin)
       throw this.failed(error)
     }
   }
 
-  private withIdentity(origin: NestedOrigin, identity: Identity): CallOrigin {
+  private withIdentity(origin: NestedOrigin, identity: Identity, isListed: boolean): CallOrigin {
     const { turn } = this
     const { caller, seq, rootFloor, flags, finished, changed } = identity
     // Nothing repeats the event of a socket or a task's call to `self` once this member has died.
@@ -212,15 +233,31 @@ export class NestedCalls {
         FLAG.repeated |
         (flags & INHERITED_FLAGS) |
         (changed?.has(origin.id) ? FLAG.readOnly : 0) |
+        (isListed ? 0 : FLAG.unlisted) |
         (turn.isCleanUp ? FLAG.cleanUp : 0) |
         (turn.mayFail ? FLAG.mayFail : 0),
       endsAt: turn.endsAt,
+      list: () => this.list(origin),
       onOutcome: (outcome, isCalleeBulky = false, hasChanged = false) => {
         if (hasChanged) this.changed.push(origin.id)
+        else if (!isRetry(outcome)) this.unlist(origin)
+        // Release 0.9.0 ignores the flag `unlisted`. A failure of this commit also fails the turn's own.
+        if (hasChanged && !isListed) this.list(origin).catch(() => {})
         if (typeof outcome === 'string') this.resultLength += outcome.length
         this.hasBulkyCallee ||= isCalleeBulky
       },
     }
+  }
+
+  private async list({ id, callee }: NestedOrigin): Promise<void> {
+    const { turn } = this
+    turn.host.changingCallees.add(callee)
+    if (turn.hasEnded) throw turn.cancellation
+    await this.owner.beforeNestedCall(false, id)
+  }
+
+  private unlist({ id }: NestedOrigin): void {
+    if (!this.turn.hasEnded) this.owner.unlist(id)
   }
 
   /** Notes what the error of a call means for the turn, and returns the error that the method receives. */

@@ -8,6 +8,8 @@ export type TurnEnd =
   | { readonly kind: 'returned'; readonly result: string }
   /** The method has thrown, could not be started, or has left an error unhandled. */
   | { readonly kind: 'threw'; readonly failure: Failure }
+  /** The method has not repeated a nested change of an earlier attempt. */
+  | { readonly kind: 'omitted'; readonly failure: Failure }
   /** A nested call would have repeated a change. The method cannot handle that error. */
   | { readonly kind: 'repeatedChange'; readonly failure: Failure }
   /** The deadline has passed, or the type has closed. */
@@ -21,10 +23,11 @@ export type TurnEnd =
 const PRECEDENCE: Readonly<Record<TurnEnd['kind'], number>> = {
   returned: 0,
   threw: 1,
-  repeatedChange: 2,
-  timedOut: 3,
-  interrupted: 3,
-  noRoom: 4,
+  omitted: 2,
+  repeatedChange: 3,
+  timedOut: 4,
+  interrupted: 4,
+  noRoom: 5,
 }
 
 /** Returns the end that decides the outcome. Of two equal kinds, the earlier end does. */

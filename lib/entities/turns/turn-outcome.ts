@@ -69,6 +69,17 @@ export function isRemembered(turn: Turn, outcome: string | Failure): boolean {
   return !turn.isHindered || (nested !== undefined && outcome.name !== 'GyreError')
 }
 
+/** Returns the failure of a turn that has omitted a nested change. An error of the method is its cause. */
+export function omissionFailure({ name, end }: Turn): Failure {
+  const problem = `${name} was rolled back, because it has omitted a nested call of an earlier attempt, and the change of that call may stay in effect`
+  const advice = 'check the entities that it calls, and change them with this.send()'
+  const failure = { name: 'GyreError', code: 'CALL_LOST', message: `${problem}; ${advice}` }
+  // A failure from the network has a limited number of causes.
+  return end?.kind === 'threw'
+    ? { ...failure, cause: { ...end.failure, cause: undefined } }
+    : failure
+}
+
 /** Returns the outcome of a turn that is rolled back, because the memory store has no room for it. */
 export function refusalOfTurn(turn: Turn, shortage: Shortage): Failure | Retry {
   if (!shortage.isFull || !turn.mayFail) return retryOfTurn(turn, shortage)

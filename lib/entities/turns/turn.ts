@@ -80,6 +80,8 @@ export interface TurnServices {
   readonly pages: PageStore
   readonly parsedStates: ParsedStates
   readonly lateChanges: LateChanges
+  /** The methods of all types, as `type.method`, through which nested calls have changed an entity. */
+  readonly changingCallees: Set<string>
   readonly reporter: TurnReporter
   readonly tracing: TurnTracing | undefined
   readonly work: { readonly alarmClock: { set(key: string, at: number | undefined): void } }
@@ -92,6 +94,8 @@ export interface TurnOwner extends NestingOwner {
   shortageForNesting(): Shortage | undefined
   /** Returns whether the nested calls of the turn may use the room that is kept for clean-ups. */
   isCleanUp(turn: Turn): boolean
+  /** See `RunningTurn.requestListing`. */
+  requestListing(): Promise<void>
   /** Called once when a turn has ended for which `run` returned false. */
   turnEnded(turn: Turn): void
 }
@@ -142,6 +146,7 @@ export class Turn implements TurnContext, TurnScope {
   /** Why an error of the turn may not be the method's own decision. See `hinder` and `limited`. */
   private hindrance: 'unavailable' | 'tooLarge' | undefined = undefined
   private isAsynchronous = false
+  private awaitsListing = false
   private hasReportedLateness = false
   private lastStray: JudgedError | undefined
 
@@ -215,11 +220,11 @@ export class Turn implements TurnContext, TurnScope {
   }
 
   private get isDone(): boolean {
-    return this.hasReturned && !this.nested?.pending
+    return this.hasReturned && !this.nested?.pending && !this.awaitsListing
   }
 
   /** Whether the commit of a successful method would change the entity. */
-  private get hasEffects(): boolean {
+  get hasEffects(): boolean {
     if (this.messages !== undefined || this.alarmAt !== this.record.alarm?.at) return true
     if (this.isDestroyed) return this.record.state !== ''
     return this.isChanged || [...(this.parts?.values() ?? [])].some((part) => part.hasChanges)
@@ -227,6 +232,7 @@ export class Turn implements TurnContext, TurnScope {
 
   /** A nested call without an outcome may have changed an entity too. */
   get mayHaveChangedOthers(): boolean {
+    if (this.end?.kind === 'omitted') return true
     return this.nested !== undefined && (this.nested.changed.length > 0 || this.isHindered)
   }
 
@@ -526,6 +532,15 @@ export class Turn implements TurnContext, TurnScope {
     const encoded = flags & FLAG.message ? DONE : codec.encode(result, method, 'result')
     this.end ??= { kind: 'returned', result: encoded }
     if (!this.isDestroyed) this.host.lateChanges.returned(this.call, this.entity, this.state)
+    if (flags & FLAG.unlisted && this.end.kind === 'returned' && this.hasEffects)
+      void this.awaitListing()
+  }
+
+  private async awaitListing(): Promise<void> {
+    this.awaitsListing = true
+    await this.owner.requestListing()
+    this.awaitsListing = false
+    this.endIfDone()
   }
 
   private prepareDestruction(): void {

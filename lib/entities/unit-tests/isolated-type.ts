@@ -177,7 +177,9 @@ export class IsolatedType implements Receiver {
     const { name, codec } = this.definition
     const args = codec.encodeArguments(values, method)
     const send = (origin?: CallOrigin): Promise<unknown> => {
-      return this.attempt({ key, method, args, flags: 0, callId, ...origin }, (call) => {
+      // A unit test repeats no turn, so a nested call need not wait until it is listed.
+      const flags = (origin?.flags ?? 0) & ~FLAG.unlisted
+      return this.attempt({ key, method, args, callId, ...origin, flags }, (call) => {
         return new Promise((resolve) => {
           const settle: Attempt['settle'] = (outcome, ...rest) => {
             origin?.onOutcome?.(outcome, ...rest)

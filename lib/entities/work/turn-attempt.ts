@@ -64,8 +64,12 @@ export class TurnAttempt implements StoredTurn {
     return outcome
   }
 
+  findIn(work: Work): Attempts | undefined {
+    return this.subject.findIn(work)
+  }
+
   isCurrent(work: Work): boolean {
-    return this.subject.findIn(work) !== undefined
+    return this.findIn(work) !== undefined
   }
 
   begin(work: Work): Work | undefined {

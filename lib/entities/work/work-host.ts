@@ -14,6 +14,7 @@ import type { HostCounters } from '../reports/turn-reporter.js'
 import type { LossDetector } from '../stores/loss-detector.js'
 import type { Identity } from '../turns/nested-calls.js'
 import type { Turn, TurnHooks, TurnServices } from '../turns/turn.js'
+import type { Attempts } from './attempts.js'
 
 /** The members of a record that contain its pending work. */
 export type Work = Readonly<
@@ -39,6 +40,8 @@ export interface SelfTurn extends WorkTurn {
 
 /** The turn of an alarm or a callback. The lane applies the edits that the methods return. */
 export interface StoredTurn extends WorkTurn {
+  /** Returns undefined if the working copy no longer contains the work. */
+  findIn(work: Work): Attempts | undefined
   /** The edit is committed before an alarm starts. */
   begin(work: Work): Work | undefined
   /** The edit is committed before each nested call. */

@@ -6,6 +6,8 @@ import { serveCommands } from '../../support/serve-commands.js'
 const [folder, settings] = process.argv.slice(2)
 const { server, seeds, maxWaitMs } = JSON.parse(settings)
 const gyre = await loadBuild(folder)
+/** The number of bills that wait for the end of this process. It is undefined while bills finish. */
+let stalled
 
 class Meter extends gyre.Entity {
   state = { total: 0 }
@@ -13,6 +15,12 @@ class Meter extends gyre.Entity {
   /** By default, each result fills a page. */
   record(length = 3_000) {
     return `${++this.state.total}`.padEnd(length)
+  }
+
+  async bill() {
+    await meters.get(`${this.key}/wallet`).record(0)
+    if (stalled !== undefined) await new Promise(() => stalled++)
+    return ++this.state.total
   }
 
   total() {
@@ -41,6 +49,7 @@ const commands = {
   owns: (key) => meters.ring.owned.includes(meters.ring.slotOf(key)),
   call: async (key, callId, method, ...args) =>
     Number(await meters.get(key, callId ? { callId } : undefined)[method](...args)),
+  stall: () => (stalled ??= 0),
   export: (file) => gyre.exportEntities(cluster, 'meters', file),
   import: (file) => gyre.importEntities(cluster, file),
   leave: () => cluster.leave(),

@@ -1,0 +1,113 @@
+import { type Outcome, isRetry } from '../calls/call.js'
+import { OpenTurn, hasOpenTurns, overtakeWork, turnIdOf } from '../records/open-turns.js'
+import type { EntityRecord } from '../records/entity-record.js'
+import { retentionOf } from '../records/receipts.js'
+import type { Identity } from '../turns/nested-calls.js'
+import type { Turn } from '../turns/turn.js'
+import { decisiveEnd } from '../turns/turn-end.js'
+import { isRemembered, omissionFailure } from '../turns/turn-outcome.js'
+import { type Job, type LaneHost, hasCaller, storedTurnOf } from './lane-host.js'
+import { ListingRequest } from './listing-request.js'
+
+/** Identifies the turn of a job across its attempts. An alarm or a callback may have no identity yet. */
+export function turnIdOfJob(job: Job, record: EntityRecord): string {
+  return turnIdOf(storedTurnOf(job)?.findIn(record) ?? job.call)
+}
+
+/**
+ * The turn that a lane is running, and its link to the earlier attempts of the same work. It ensures
+ * that no turn succeeds unnoticed beside a nested change that the turn has not made itself.
+ *
+ * The methods that edit the working copy return whether it has changed.
+ */
+export class RunningTurn {
+  readonly turn: Turn
+  readonly job: Job
+  /** The working copy on which the turn is based. */
+  readonly record: EntityRecord
+  readonly startedAt: number
+  private readonly host: LaneHost
+  /** It is undefined while neither this turn nor any other has listed a call. */
+  private open: OpenTurn | undefined
+  private listing: ListingRequest | undefined = undefined
+
+  constructor(host: LaneHost, job: Job, turn: Turn, record: EntityRecord, now: number) {
+    this.host = host
+    this.job = job
+    this.turn = turn
+    this.record = record
+    this.startedAt = now
+    const id = hasOpenTurns(record) ? turnIdOfJob(job, record) : undefined
+    this.open = id === undefined ? undefined : new OpenTurn(record, id, host.wallMs())
+  }
+
+  /** Resolves once the caller has listed this turn's own call, or the turn has been cancelled. */
+  requestListing(): Promise<void> {
+    return (this.listing ??= new ListingRequest(this.host, this.job, this.turn)).settled
+  }
+
+  /** See `ListingRequest.adopt`. */
+  adopt(job: Job): boolean {
+    return this.listing?.adopt(job) === true
+  }
+
+  list(id: string, identity: Identity): boolean {
+    const { host, job } = this
+    const { callId, inheritedTtlMs = host.definition.callIdTtlMs } = job.call
+    // Nothing repeats the event of a socket.
+    if (job.request.kind === 'socket') return false
+    const turnId = turnIdOf(identity)
+    if (this.open?.id !== turnId) this.open = new OpenTurn(this.record, turnId, host.wallMs())
+    const ttlMs = Math.max(retentionOf(identity.flags), callId === undefined ? 0 : inheritedTtlMs)
+    return this.open.add(id, Math.ceil(host.wallMs() + ttlMs))
+  }
+
+  unlist(id: string): boolean {
+    return this.open?.delete(id) === true
+  }
+
+  /** Fails a call whose turn has ended without repeating a nested change of an earlier attempt. */
+  judge(): void {
+    const { turn, job } = this
+    const omitted = this.omittedCalls()
+    if (omitted === undefined) return
+    // The retry of an alarm that has thrown gets a new identity, and must not repeat these changes.
+    if (turn.end?.kind === 'threw' && !turn.isHindered)
+      for (const id of omitted) turn.nested?.changed.push(id)
+    if (hasCaller(job.request))
+      turn.end = decisiveEnd(turn.end, { kind: 'omitted', failure: omissionFailure(turn) })
+  }
+
+  /**
+   * Must be called before the effects of a successful turn are applied. An alarm or a callback has no
+   * caller that could receive `CALL_LOST`, and a failure would stop it for good, so a fault reports it.
+   */
+  reportDivergence(): void {
+    const { turn, open, host } = this
+    if (open === undefined) return
+    if (this.omittedCalls() !== undefined) host.reporter.omitted(turn.call)
+    if (!turn.hasEffects) return
+    for (const work of overtakeWork(this.record, open.id)) host.reporter.overtook(turn.call, work)
+  }
+
+  /** Removes the list if no attempt can follow. Otherwise, other turns wait only for a prompt repetition. */
+  settle(outcome: Outcome): boolean {
+    const { turn, open, host } = this
+    if (open === undefined) return false
+    if (this.isLastAttempt(open, outcome)) return open.close()
+    const hasLeft = turn.nested?.hasMetClosedType === true && host.isLeaving()
+    return turn.end?.kind !== 'interrupted' && !hasLeft && open.endHold()
+  }
+
+  private isLastAttempt({ id }: OpenTurn, outcome: Outcome): boolean {
+    const { job, turn, record } = this
+    if (isRetry(outcome)) return false
+    if (!hasCaller(job.request)) return turnIdOfJob(job, record) !== id
+    return job.call.callId === undefined || isRemembered(turn, outcome)
+  }
+
+  private omittedCalls(): string[] | undefined {
+    const omitted = this.open && [...this.open.calls].filter((id) => !this.turn.nested?.has(id))
+    return omitted?.length ? omitted : undefined
+  }
+}
