@@ -24,7 +24,7 @@ import { LocalSocket, type TestSocket } from './test-socket.js'
 
 /** Options of `testEntity()`. Those that `entities()` has too mean the same. */
 export interface TestEntityOptions<Env = unknown, State = unknown> extends Pick<
-  EntityOptions<Env>,
+  EntityOptions<Env, State>,
   'env' | 'fillMissingFields' | 'version' | 'migrate' | 'codec'
 > {
   /**

@@ -1,0 +1,26 @@
+import { Entity, entities, memoryStore, testEntity } from '../../../lib/entities/index.js'
+import type { Cluster } from '../../../lib/index.js'
+
+// `npm run typecheck` checks this file. The function is never called.
+
+class Card extends Entity {
+  state = { owner: '', kind: 'debit' as 'debit' | 'credit', limits: { single: 0, daily: 0 } }
+}
+
+class Counter extends Entity {
+  state = 0
+}
+
+export function check(cluster: Cluster): void {
+  const options = { store: memoryStore(), version: 2 }
+  entities(cluster, 'a', Card, { ...options, migrate: (state) => state })
+  entities(cluster, 'b', Card, { ...options, migrate: () => ({ kind: 'credit' }) })
+  entities(cluster, 'c', Counter, { ...options, migrate: ({ count }) => Number(count) })
+  const forgetful = (state: { limit: number }) => ({ limits: { single: state.limit } })
+  // @ts-expect-error Only the top-level fields of the initial state are added.
+  entities(cluster, 'd', Card, { ...options, migrate: forgetful })
+  // @ts-expect-error A test has the same type.
+  testEntity(Card, { version: 2, migrate: forgetful })
+  // @ts-expect-error A migration must be synchronous.
+  entities(cluster, 'e', Card, { ...options, migrate: async () => ({ owner: '' }) })
+}
