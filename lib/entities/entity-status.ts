@@ -30,6 +30,13 @@ const HELD = {
   help: 'deploy code that does not repeat the change, or cancel the work; a retry makes the change once more',
 }
 
+/** Replaces them if the retries of some work cannot succeed. */
+const REMEMBERED = {
+  effect:
+    'a callId remembers the error of some of that work, so each retry receives the error again',
+  help: 'cancel that work, check what the nested calls of the failed method have changed, and repeat the rest with a new callId',
+}
+
 /** How one kind of failure is reported. Anyone can read the texts, so they contain no key or error. */
 interface Report extends Omit<AdapterProblem, 'message' | 'urgent'> {
   /** The gauge that counts the affected entities. */
@@ -135,7 +142,8 @@ interface Failing {
   readonly sinceMs: number
   /** The members on which attempts have failed. */
   readonly runners: readonly string[]
-  readonly isHeld: boolean
+  /** The texts that replace those of the report. */
+  readonly obstacle: Pick<Report, 'effect' | 'help'> | undefined
 }
 
 interface EntityStatusDeps {
@@ -240,7 +248,8 @@ export class EntityStatus {
         .filter((one) => this.isPersistent(one, now))
       const sinceMs = Math.round(Math.max(0, ...all.map(({ since }) => now - since)))
       const isHeld = all.some((one) => one.isHeld)
-      return { report, count: all.length, sinceMs, runners: runnersOf(all), isHeld }
+      const obstacle = isHeld ? HELD : all.some((one) => one.isRemembered) ? REMEMBERED : undefined
+      return { report, count: all.length, sinceMs, runners: runnersOf(all), obstacle }
     })
   }
 
@@ -250,10 +259,10 @@ export class EntityStatus {
     return hasFailedRuns ? problems : [...problems, ...this.throttling()]
   }
 
-  private problemOf({ report, sinceMs, runners, isHeld }: Failing): AdapterProblem {
+  private problemOf({ report, sinceMs, runners, obstacle }: Failing): AdapterProblem {
     const { ring, host, monitor } = this.deps
     const { code, alert, describe } = report
-    const { effect, help } = isHeld ? HELD : report
+    const { effect, help } = obstacle ?? report
     const message = describe(`entities of type "${ring.name}"`)
     const problem = { code, alert, message, effect, help: `${help}; ${this.findKeys}`, sinceMs }
     if (report === REPORTS.version) problem.message += `, and ${host.newerStates.reason}`
@@ -264,7 +273,7 @@ export class EntityStatus {
     problem.help = `${help}; ${this.findFailedTasks}`
     const urgent = host.work.tasks.streaks.isUrgent(host.now())
     const named = { ...problem, members: runners, namesMembers: true, urgent }
-    return urgent ? named : { ...named, effect: FEW_FAILURES_EFFECT }
+    return urgent || obstacle ? named : { ...named, effect: FEW_FAILURES_EFFECT }
   }
 
   private get findKeys(): string {

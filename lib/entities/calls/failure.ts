@@ -67,6 +67,13 @@ export function withNoEffect<T extends object>(error: T): T {
   return Object.assign(error, { hadNoEffect: true })
 }
 
+/** Returns whether an error, a failure or one of their causes stems from the memory of a call id. */
+export function isRememberedError(error: unknown, causes: number = MAX_CAUSES): boolean {
+  if (read(read(error, 'properties') ?? error, 'isRemembered') === true) return true
+  const cause = read(error, 'cause')
+  return cause !== undefined && causes > 0 && isRememberedError(cause, causes - 1)
+}
+
 /** Validates a failure from the network. */
 export function isFailure(value: unknown, causes: number = MAX_CAUSES): value is Failure {
   const { name, message, cause, properties = {} } = (value ?? {}) as Partial<Failure>

@@ -1,6 +1,6 @@
 import { type MemoryAccount, textBytes } from '../../base/memory-account.js'
 import { truncate } from '../../base/truncate.js'
-import { failureOf } from '../calls/failure.js'
+import { failureOf, isRememberedError } from '../calls/failure.js'
 import { backgroundDelayMs, minFailingMs } from '../calls/retry-delays.js'
 import { FailureBudget, type FailureGroup } from './failure-budget.js'
 
@@ -70,6 +70,8 @@ export interface EntityFailure {
   readonly isCrash?: true
   /** Set if the work is not retried, because it would repeat a change. */
   readonly isHeld?: true
+  /** Set if a call id remembers the error, so that each retry receives it again. */
+  readonly isRemembered?: true
 }
 
 interface Entry {
@@ -163,6 +165,7 @@ export class FailureLog {
         ...(runner && { runner }),
         ...(mark === 'crash' && { isCrash: true }),
         ...(mark === 'held' && { isHeld: true }),
+        ...(isRememberedError(cause) && { isRemembered: true }),
       },
       delayMs,
     )
