@@ -117,7 +117,7 @@ function encodeState(
 
 /** The edit throws `BAD_VALUE` if the record is unreadable, unless the repair discards the record. */
 export function editOf(
-  { queue }: EntityDefinition,
+  { queue, callIdTtlMs }: EntityDefinition,
   repair: Repair,
   readdress: Readdress,
   listRemoved: ListRemoved,
@@ -138,7 +138,9 @@ export function editOf(
         throw badOption(`${problem}; ${advice}`)
       }
       if (repair.action === 'replace') record.removed = listRemoved(record, repair.state)
-      return change(record, repair, wallMs, readdress) || damage ? EDITED.changed : EDITED.skipped
+      return change(record, repair, wallMs, readdress, callIdTtlMs) || damage
+        ? EDITED.changed
+        : EDITED.skipped
     },
   }
 }
@@ -149,6 +151,7 @@ function change(
   repair: Change,
   wallMs: number,
   readdress: Readdress,
+  callIdTtlMs: number,
 ): boolean {
   const { alarm, outbox, tasks } = record
   switch (repair.action) {
@@ -184,7 +187,10 @@ function change(
         if (chosen.length === 0) return false
         record.outbox = [
           ...outbox,
-          ...chosen.map(({ 4: { from, method, args } }) => readdress({ from, method, args })),
+          ...chosen.map(({ 0: droppedAt, 4: { from, method, args } }) => {
+            const isLate = wallMs - droppedAt >= callIdTtlMs
+            return readdress({ from, method, args, ...(isLate && { isLate }) })
+          }),
         ]
         if (!fitsOutbox(record.outbox, true)) {
           throw new GyreError(
