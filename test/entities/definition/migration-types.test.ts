@@ -11,11 +11,33 @@ class Counter extends Entity {
   state = 0
 }
 
+type Json = string | number | null | Json[] | { [name: string]: Json }
+
+class Rich extends Entity {
+  state = {
+    at: new Date(),
+    tags: new Map<string, 'a' | 'b'>(),
+    point: [0, 0] as [number, number],
+    payment: { kind: 'none' } as { kind: 'none' } | { kind: 'card'; last?: string },
+    json: null as Json,
+    other: undefined as unknown,
+  }
+}
+
 export function check(cluster: Cluster): void {
   const options = { store: memoryStore(), version: 2 }
   entities(cluster, 'a', Card, { ...options, migrate: (state) => state })
   entities(cluster, 'b', Card, { ...options, migrate: () => ({ kind: 'credit' }) })
   entities(cluster, 'c', Counter, { ...options, migrate: ({ count }) => Number(count) })
+  const rich = () => ({
+    at: new Date(),
+    tags: new Map(),
+    point: [1, 2],
+    payment: { kind: 'card' },
+    json: [{ a: 1 }],
+    other: null,
+  })
+  entities(cluster, 'rich', Rich, { ...options, migrate: rich })
   const forgetful = (state: { limit: number }) => ({ limits: { single: state.limit } })
   // @ts-expect-error Only the top-level fields of the initial state are added.
   entities(cluster, 'd', Card, { ...options, migrate: forgetful })
