@@ -31,8 +31,6 @@ export function drawMixed(seed) {
     crowd: layer === 'routes' && !isLarge ? 0.8 : 0,
     ...(isLarge && { carry: 1, pool: 0.6 }),
   })
-  // Otherwise, a member could leave while it still owns the slots of both members. See `PLAN_CONDITIONS`.
-  if (uses.includes('pool') && !uses.includes('settles')) uses.push('settles')
   const releasesMs = uses.includes('pool') ? [300] : HOOKS_MS.slice(isLarge ? 2 : 0)
   const [job, poll] = dice.pick([
     [0, 30_000],

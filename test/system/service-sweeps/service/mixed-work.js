@@ -46,7 +46,10 @@ export function mixedWork(run) {
     const isStaying = !moving.aborted && acquiredAt.get(slot) + waits.arrivalMs < sentAt
     const detail = `${id} for slot ${slot} on ${member}, for ${waitedMs} ms`
     if (isStaying && waitedMs > waits.stayingMs) run.fail('wait for another slot', detail)
-    if (!isBehindSlower && waitedMs > waits.movingMs) run.fail('quick request waits', detail)
+    // A request waits for its slot's hook, whose duration includes the hook's own wait for a connection.
+    const pooled = run.poolWaits.get(slot)
+    const limitMs = waits.movingMs + (pooled?.until > sentAt ? pooled.waitMs : 0)
+    if (!isBehindSlower && waitedMs > limitMs) run.fail('quick request waits', detail)
   }
 
   async function work(member, request, own, signal) {

@@ -6,20 +6,23 @@ const POOL_SIZE = 10
 export function slotState(run) {
   const { uses, ledger, plan } = run
   const database = new Map()
+  /** The latest wait of each slot's `release` hook for a connection. */
+  run.poolWaits = new Map()
   const nameOf = (slot) => `the counter of slot ${slot}`
 
   function carry(member, counters) {
     const freeAt = Array(POOL_SIZE).fill(0)
     /** Waits for one of the database connections that the `release` hooks share. */
-    function takeConnection() {
+    function takeConnection(slot) {
       const at = freeAt.indexOf(Math.min(...freeAt))
       const waitMs = Math.max(0, freeAt[at] - run.world.now)
       freeAt[at] = run.world.now + waitMs + (plan.slowMs.release ?? 0)
+      run.poolWaits.set(slot, { until: run.world.now + waitMs, waitMs })
       return wait(waitMs)
     }
     const hooks = {
       async release({ slot, signal }) {
-        if (uses.pool) await takeConnection()
+        if (uses.pool) await takeConnection(slot)
         await run.work('release', signal)
         run.log(member, 'packs', slot)
         const state = Buffer.from(`${counters.get(slot) ?? 0}`)
