@@ -1,6 +1,5 @@
 import { type Entities, Entity, entities, memoryStore } from '../../../../lib/entities/index.js'
 import type { SimulatedNode } from '../../../simulate/world/simulated-node.js'
-import type { StoreKind } from '../host-events.js'
 
 export const METER_NODES = 3
 /** Each result fills a page, so that a short run builds several levels of the index. */
@@ -53,10 +52,10 @@ export class MeterService {
     readonly cluster: SimulatedNode['cluster']
     readonly meters: Entities<Meter>
   }[] = []
-  private readonly store: StoreKind
+  private readonly store: 'database' | 'memory'
   private readonly seeds: () => SimulatedNode['endpoint'][]
 
-  constructor(store: StoreKind, seeds: () => SimulatedNode['endpoint'][]) {
+  constructor(store: 'database' | 'memory', seeds: () => SimulatedNode['endpoint'][]) {
     this.store = store
     this.seeds = seeds
   }

@@ -1,7 +1,6 @@
 import type { GyreError } from '../../../../lib/base/error.js'
 import { type Entities, entities, memoryStore } from '../../../../lib/entities/index.js'
 import type { SimulatedNode } from '../../../simulate/world/simulated-node.js'
-import type { StoreKind } from '../host-events.js'
 import type { OrderLedger } from './order-ledger.js'
 import { Agent, type Order, Shop, Wallet } from './shop.js'
 
@@ -22,12 +21,16 @@ export interface ShopProcess {
 export class ShopService {
   /** The newest process of each node that has joined. */
   readonly processes: ShopProcess[] = []
-  private readonly store: StoreKind
+  private readonly store: 'database' | 'memory'
   private readonly ledger: OrderLedger
   private readonly seeds: () => SimulatedNode['endpoint'][]
   private readonly latestBills = new Map<string, string>()
 
-  constructor(store: StoreKind, ledger: OrderLedger, seeds: () => SimulatedNode['endpoint'][]) {
+  constructor(
+    store: 'database' | 'memory',
+    ledger: OrderLedger,
+    seeds: () => SimulatedNode['endpoint'][],
+  ) {
     this.store = store
     this.ledger = ledger
     this.seeds = seeds
