@@ -62,6 +62,14 @@ export function errorOf(failure: Failure): Error {
   return code === undefined ? error : Object.assign(error, { code })
 }
 
+/** Like `errorOf`, for the outcome of a call whose values have this codec. */
+export function errorOfCall(failure: Failure, codec: { decode(text: string): unknown }): Error {
+  const [error, { firstResult }] = [errorOf(failure), failure]
+  return firstResult === undefined
+    ? error
+    : Object.assign(error, { firstResult: codec.decode(firstResult) })
+}
+
 /** Tells the caller of a call that has failed that a retry is safe. */
 export function withNoEffect<T extends object>(error: T): T {
   return Object.assign(error, { hadNoEffect: true })

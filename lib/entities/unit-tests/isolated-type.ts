@@ -16,7 +16,7 @@ import {
 import { callIdOf } from '../calls/call-id.js'
 import { CallSequence } from '../calls/call-sequence.js'
 import { Deadlines } from '../calls/deadlines.js'
-import { type Failure, errorOf, failureOf } from '../calls/failure.js'
+import { type Failure, errorOf, errorOfCall, failureOf } from '../calls/failure.js'
 import type { CallOrigin } from '../client/entity-client.js'
 import {
   type Invoke,
@@ -206,7 +206,7 @@ export class IsolatedType implements Receiver {
     ticket.finish()
     await this.settled()
     if (typeof outcome === 'string') return codec.decode(outcome)
-    throw toError(name, fields, outcome)
+    throw isRetry(outcome) ? toError(name, fields, outcome) : errorOfCall(outcome, codec)
   }
 }
 

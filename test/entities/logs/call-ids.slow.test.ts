@@ -40,6 +40,29 @@ t.test('an id with another method or other arguments is rejected', (t) =>
   }),
 )
 
+for (const codec of [undefined, { stringify: JSON.stringify, parse: JSON.parse }]) {
+  t.test(`that rejection contains the first result (${codec ? 'a codec' : 'JSON'})`, (t) =>
+    withMeters(
+      async ({ call }) => {
+        const result = await call('large').pad(1 / 500)
+        await call('failed')
+          .refuse()
+          .catch(() => {})
+        for (const index of [0, 1]) {
+          const reuse = (id) =>
+            call(id, 'acme', index)
+              .record(1)
+              .catch((error) => error)
+          const [large, failed] = [await reuse('large'), await reuse('failed')]
+          t.ok(large.firstResult === result && large.message.includes('has taken effect'))
+          t.same([failed.code, 'firstResult' in failed], ['CALL_ID_REUSED', false])
+        }
+      },
+      { codec },
+    ),
+  )
+}
+
 for (const [timeoutMs, ttlMs] of [
   [30_000, 60_000],
   [200_000, 200_000],
@@ -114,6 +137,7 @@ t.test('testEntity remembers ids', async (t) => {
   const call = (callId: string) => meters.get('test', { callId })
   t.same(await pad({ call }, 0, 40), numbers(1, 41))
   t.same(await pad({ call }, 0, 40), numbers(1, 41))
+  await t.rejects(call('0').total(), { firstResult: '1'.padEnd(2_048) })
 })
 
 t.test('the arguments of a custom codec can contain a lone surrogate', async (t) => {
