@@ -58,7 +58,7 @@ export class ListingRequest implements Expiring {
   }
 
   expire(): void {
-    this.turn.interrupt('the method that has made the call has stopped')
+    if (!this.turn.hasEnded) this.turn.interrupt('the method that has made the call has stopped')
     this.wait.resolve()
   }
 }

@@ -241,7 +241,8 @@ export class NestedCalls {
       onOutcome: (outcome, isCalleeBulky = false, hasChanged = false) => {
         if (hasChanged) this.changed.push(origin.id)
         else if (!isRetry(outcome)) this.unlist(origin)
-        // Release 0.9.0 ignores the flag `unlisted`. A failure of this commit also fails the turn's own.
+        // An owner ignores the flag `unlisted` if `speaksVersion1` is true for it, and so does a receipt.
+        // If this commit fails, the final commit of the turn fails too.
         if (hasChanged && !isListed) this.list(origin).catch(() => {})
         if (typeof outcome === 'string') this.resultLength += outcome.length
         this.hasBulkyCallee ||= isCalleeBulky
