@@ -7,6 +7,7 @@ import { ISOLATION_PLANTS } from './isolation-plants.js'
 import { LOG_PLANTS } from './log-plants.js'
 import { MEMBERSHIP_PLANTS } from './membership-plants.js'
 import type { Plant } from './plant.js'
+import { OPEN_TURN_PLANTS } from './open-turn-plants.js'
 import { PLACEMENT_PLANTS } from './placement-plants.js'
 import { PROBE_PLANTS } from './probe-plants.js'
 import { PROCEDURE_PLANTS } from './procedure-plants.js'
@@ -42,6 +43,7 @@ export const ALL_PLANTS: readonly Plant[] = [
   ...ISOLATION_PLANTS,
   ...LOG_PLANTS,
   ...CALL_ID_PLANTS,
+  ...OPEN_TURN_PLANTS,
   ...PROCEDURE_PLANTS,
   ...TASK_PLANTS,
   ...WATCHER_PLANTS,

@@ -1,0 +1,12 @@
+import { RunningTurn } from '../../../lib/entities/testing.js'
+import { type Plant, replace } from './plant.js'
+
+/** Bugs through which a repeated turn forgets the nested changes of its interrupted attempt. */
+export const OPEN_TURN_PLANTS: readonly Plant[] = [
+  {
+    name: 'lists-no-calls',
+    says: 'a turn does not list its nested calls in its record',
+    finds: ['entities-orders'],
+    plant: () => replace(RunningTurn, 'list', () => () => false),
+  },
+]
