@@ -14,6 +14,7 @@ function applyRepair(repair: Repair, row: ReturnType<typeof rowWith>, wallMs: nu
   const { record, isDirty } = applyEdit(
     {
       ...editOf(
+        { queue: undefined },
         repair,
         (message) => ({ ...message, type: 't', key: 'k', caller: 'c', seq: 1 }),
         () => [],
