@@ -66,6 +66,8 @@ export class DormantFeeds {
     if (onlyName(tasks) !== feed.name) return false
     const [task] = tasks[feed.name]
     const { id, attempt, run } = feed.first
+    // The successor of a task that is gone can have a dormant feed of its own.
+    if (task.id !== id) this.delete(key)
     if (task.id !== id || task.attempt !== attempt) return false
     // If the function has not run in this process, its sockets may have missed broadcasts.
     if (task.outcome === undefined ? task.run !== run : !feed.log.isOriginal) return false
