@@ -8,6 +8,7 @@ import {
 import type { Cluster } from '../index.js'
 import type { RegisteredEntities } from './definition/entity.js'
 import { entities } from './entities.js'
+import { Lookahead } from './queues/lookahead.js'
 import { QueueEntity, type QueueSettings } from './queues/queue-entity.js'
 import type { JobContext, Queue, QueueOptions } from './queues/queue-types.js'
 
@@ -56,7 +57,12 @@ export function queue<Job>(
     throw badOption(`${context}: retry: expected a function, got ${formatValue(retry)}`)
   if (timeoutMs !== undefined) checkOption(`${context}: timeoutMs`, LIMIT, timeoutMs)
   if (maxJobs !== undefined) checkOption(`${context}: maxJobs`, LIMIT, maxJobs)
-  const env = { handler, timeoutMs, maxJobs: maxJobs ?? Infinity } as QueueSettings
+  const env = {
+    handler,
+    timeoutMs,
+    maxJobs: maxJobs ?? Infinity,
+    lookahead: new Lookahead(),
+  } as QueueSettings
   const type = entities(cluster, name, QueueEntity, { ...shared, env, queue: { retry } })
   return type as RegisteredEntities<unknown> as RegisteredEntities<Queue<Job>>
 }

@@ -33,6 +33,8 @@ interface Draft {
   start: number
   readonly storedEnd: number
   readonly entries: string[]
+  /** See `StoredLog.pageLength`. It applies only to a log that has never had an entry. */
+  pageLength?: number
 }
 
 /** Returns whether a record contains so much unfinished work that its logs must not grow. */
@@ -77,11 +79,12 @@ export class LogTurn implements TurnPart {
     return [start, storedEnd + entries.length]
   }
 
-  append(name: string, value: unknown): number {
+  append(name: string, value: unknown, pageLength?: number): number {
     const [, position] = this.bounds(name)
     if (!this.turn.allows('append')) return position
     const text = this.turn.limited(() => this.encode(name, value))
     if (position === 0) this.checkNewLog(name)
+    if (position === 0 && pageLength !== undefined) this.draft(name).pageLength = pageLength
     this.draft(name).entries.push(text)
     return position
   }
@@ -136,10 +139,11 @@ export class LogTurn implements TurnPart {
 
   apply(record: EntityRecord): boolean {
     const before = record.logs
-    for (const [name, { start, entries }] of this.turn.isDestroyed ? [] : this.drafts) {
+    for (const [name, { start, entries, pageLength }] of this.turn.isDestroyed ? [] : this.drafts) {
       const log = logNamed(record.logs, name) ?? emptyLog()
       if (entries.length === 0 && start === log.start) continue
-      record.logs = { ...record.logs, [name]: edited(log, entries, start) }
+      const sized = pageLength === undefined ? log : { ...log, pageLength }
+      record.logs = { ...record.logs, [name]: edited(sized, entries, start) }
     }
     return record.logs !== before
   }

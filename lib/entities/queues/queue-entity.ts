@@ -1,6 +1,7 @@
 import { checkOption } from '../../base/option-validation.js'
 import { Entity, turnOf } from '../definition/entity.js'
-import { EntityLog } from '../logs/entity-log.js'
+import { EntityLog, type EntityLogEntry } from '../logs/entity-log.js'
+import { LogTurn } from '../logs/log-turn.js'
 import { JOB_TASK, type JobArguments, type JobCodec, WAITING_LOG } from '../records/stored-jobs.js'
 import { tasksNamed } from '../records/stored-tasks.js'
 import { EntityTask, type TaskContext, type TaskOutcome } from '../tasks/declaration/entity-task.js'
@@ -8,12 +9,15 @@ import { forgetFailedTask, keepFailedTask } from '../tasks/declaration/failed-ta
 import { TurnTasks } from '../tasks/declaration/turn-tasks.js'
 import type { Turn } from '../turns/turn.js'
 import { FailedJobs } from './failed-jobs.js'
+import type { Lookahead } from './lookahead.js'
 import type { FailedJob, JobContext, Queue } from './queue-types.js'
 
 /** Stands for the failed jobs of a key, as a kept task. Retrying that task replays them. */
 const REPLAY_TASK = 'replay'
 /** The most that a task allows. At the longest ordinary delay, these retries take two years. */
 const RETRIES = 1_000_000
+/** Each job rewrites the log's tail in the record, so the pages are shorter than usual. */
+const PAGE_LENGTH = 2_048
 const POSITION = { range: [0, Number.MAX_SAFE_INTEGER], whole: true } as const
 
 const TASK = Symbol('task')
@@ -30,6 +34,7 @@ export interface QueueSettings {
   readonly handler: (job: unknown, context: JobContext) => unknown
   readonly timeoutMs: number | undefined
   readonly maxJobs: number
+  readonly lookahead: Lookahead<WaitingJob>
 }
 
 /** A job continues the trace of its `add`. The trace is empty if there is none. */
@@ -106,27 +111,38 @@ export class QueueEntity extends Entity<QueueSettings> implements Queue<unknown>
     const trace = tracing?.contextOf(definition.name, JOB_TASK) ?? ''
     const entry: WaitingJob = [job, id, Date.now(), trace]
     if (this.#size === 0) this.#start(entry)
-    else this.#waiting.append(entry)
+    else this.#turn.part(LogTurn).append(WAITING_LOG, entry, PAGE_LENGTH)
   }
 
-  #start([job, id, addedAt, trace]: WaitingJob): void {
+  /** Returns the id of the task. */
+  #start([job, id, addedAt, trace]: WaitingJob): string {
     const args: JobArguments<unknown> = [job, id, addedAt, this.state.failedInARow]
-    this.#turn.part(TurnTasks).startNext(JOB_TASK, args, trace || undefined)
+    return this.#turn.part(TurnTasks).startNext(JOB_TASK, args, trace || undefined).id
   }
 
-  async #finish({ status, error, args }: TaskOutcome<JobArguments<unknown>, void>): Promise<void> {
-    const [job, id] = args
-    this.state.failedInARow = status === 'completed' ? 0 : this.state.failedInARow + 1
-    if (status !== 'completed') {
-      const message = error?.message ?? 'an operator has cancelled the job'
-      this.#failed.add(job, id, message)
-      // A new report would have a new id, and would so escape an operator's retry that is in flight.
-      if (this.#failed.size === 1 && !this.#replay.isRunning) this.#report(message)
-    }
-    const [next] = await this.#waiting.read({ from: 0, limit: 1 })
+  /** `JobCompletion` passes no arguments. Most calls return no promise, which makes their turns cheaper. */
+  #finish(outcome: TaskOutcome<JobArguments<unknown>, void>): Promise<void> | void {
+    if (outcome.status === 'completed') this.state.failedInARow = 0
+    else this.#setAside(outcome.args, outcome.error?.message ?? 'an operator has cancelled the job')
+    const { lookahead } = this.env
+    const [finished] = tasksNamed(this.#turn.record.tasks, JOB_TASK)
+    const known = this.#waiting.length === 0 ? [] : lookahead.take(this.key, finished.id)
+    if (known !== undefined) return this.#advance(known)
+    return lookahead.read(this.#waiting).then((entries) => this.#advance(entries))
+  }
+
+  #setAside([job, id]: JobArguments<unknown>, error: string): void {
+    this.state.failedInARow++
+    this.#failed.add(job, id, error)
+    // A new report would have a new id, and would so escape an operator's retry that is in flight.
+    if (this.#failed.size === 1 && !this.#replay.isRunning) this.#report(error)
+  }
+
+  /** Starts the first of the oldest waiting jobs. */
+  #advance([next, ...later]: readonly EntityLogEntry<WaitingJob>[]): void {
     if (next !== undefined) {
-      this.#waiting.trim({ before: next.position + 1 })
-      this.#start(next.value)
+      this.#turn.part(LogTurn).trim(WAITING_LOG, next.position + 1)
+      this.env.lookahead.keep(this.key, this.#start(next.value), later)
     } else if (this.#failed.size === 0) this.destroy()
   }
 

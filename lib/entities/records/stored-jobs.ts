@@ -61,7 +61,8 @@ export class JobCodec extends ValueCodec {
   /** Returns undefined if another codec has written the argument. The job's attempts report that. */
   private numberAt({ args }: StoredTask, index: number): number | undefined {
     try {
-      const value = this.decode(args[index])
+      // `JSON.parse` is slow for a number, and each commit needs one.
+      const value = Number(args[index]) || this.decode(args[index])
       return typeof value === 'number' ? value : undefined
     } catch {
       return undefined

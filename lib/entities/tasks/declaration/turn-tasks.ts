@@ -62,10 +62,12 @@ export class TurnTasks implements TurnPart {
   }
 
   /** Starts work that is unrelated to the previous task of this name, and so inherits neither its delay nor its trace. */
-  startNext(name: string, values: readonly unknown[], trace: string | undefined): void {
+  startNext(name: string, values: readonly unknown[], trace: string | undefined): StoredTask {
     const { host } = this.turn
     const args = host.definition.codec.encodeArguments(values, `${name}.start`)
-    this.add(name, newTask(args, host.wallMs(), trace))
+    const task = newTask(args, host.wallMs(), trace)
+    this.add(name, task)
+    return task
   }
 
   stop(name: string): boolean {
@@ -93,6 +95,11 @@ export class TurnTasks implements TurnPart {
     const isFetched = await outsideTurn(() => feed.fetch(turn.endsAt))
     if (task.outcome === undefined && turn.allows(action)) turn.openOutput().onSettled(feed.hold())
     return feed.read(isFetched)
+  }
+
+  /** Removes the oldest task of a name, whose function has completed although the record has no outcome yet. */
+  takeCompleted(name: string): void {
+    this.tasks = withTasks(this.tasks, name, tasksNamed(this.tasks, name).slice(1))
   }
 
   /** Removes the oldest task of a name, which has ended, and returns the argument of its callback. */

@@ -4,6 +4,7 @@ import { textBytes } from '../../../base/memory-account.js'
 import { type Outcome, isRetry } from '../../calls/call.js'
 import { type Failure, errorOf, failureOf } from '../../calls/failure.js'
 import { backgroundDelayMs } from '../../calls/retry-delays.js'
+import { JOB_TASK } from '../../records/stored-jobs.js'
 import {
   type StoredOutcome,
   type StoredTask,
@@ -32,6 +33,7 @@ import { type ExecutionServices, TaskExecution } from '../runner/task-execution.
 import { UNKNOWN_NAME_ADVICE } from '../../calls/deploy-advice.js'
 import { findFunction } from '../declaration/task-declarations.js'
 import type { FailureStreaks } from './failure-streaks.js'
+import { COMPLETION_CALL, JobCompletion } from './job-completion.js'
 import { leastDelayMs } from './job-retries.js'
 import type { Room, Sharing } from './sharing.js'
 import type { TaskBacklog } from './task-backlog.js'
@@ -357,13 +359,22 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
     if (outcome.status === 'completed') {
       this.shared.streaks.completed(this.name)
       host.failures.clear(this.key, 'run')
-      return this.store(outcome, trace)
+      const isJob = host.definition.queue !== undefined && this.name === JOB_TASK
+      return isJob ? this.completeJob(outcome, trace) : this.store(outcome, trace)
     }
     if (outcome.status !== 'failed') return this.restart(cause ? { exceptions: 1 } : {})
     const delayMs = failures < retries && leastDelayMs(host, this.item, outcome.error)
     this.reportFailure(outcome.error, delayMs)
     if (delayMs !== false) return this.restart(afterFailure(this.item, host.wallMs(), delayMs))
     return this.store(outcome, trace, ranMs < LONG_RUN_MS ? restarts : undefined)
+  }
+
+  private async completeJob(outcome: StoredOutcome, trace: string | undefined): Promise<void> {
+    const { claim } = this
+    const { run } = claim
+    const turn = new JobCompletion((work) => this.find(work, run) !== undefined)
+    await this.host.request(this.key, { kind: 'callback', turn }, { ...COMPLETION_CALL, trace })
+    if (!this.isDismissed && claim.run === run) await this.store(outcome, trace)
   }
 
   private stopRun(reason: () => GyreError): void {
@@ -384,7 +395,7 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
   /** Explains an abort. `task` is from a confirmed record, unless this member is giving up the entity. */
   private reasonFor(task: StoredTask | undefined, isConfirmed: boolean): () => GyreError {
     const status = task ? task.outcome?.status : isConfirmed && 'removed'
-    if (status) return () => new GyreError('ABORTED', `${this.title} has ended (${status})`)
+    if (status) return () => endedError(`${this.title} has ended (${status})`)
     if (task && task.run === undefined && this.claim.isBeingRemoved)
       return this.proof.isLostIn(this.item) ? this.lossReason : this.retryReason
     const cause = task ? 'another member runs it' : 'the entity is moving to another member'
@@ -457,4 +468,13 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
     const error = new GyreError('HANDLER_FAILED', problem, { cause: errorOf(failure) })
     host.reporter.retrying('failed task', error)
   }
+}
+
+/** Every run that uses its signal ends with this error, whose stack would be expensive and show only gyre. */
+function endedError(message: string): GyreError {
+  const { stackTraceLimit } = Error
+  Reflect.set(Error, 'stackTraceLimit', 0)
+  const error = new GyreError('ABORTED', message)
+  Reflect.set(Error, 'stackTraceLimit', stackTraceLimit)
+  return error
 }
