@@ -25,6 +25,8 @@ import { OVERLOAD_CASES, overloadPlan } from './overload/overload-plan.js'
 import { OVERLOAD_NODES, OverloadRun } from './overload/overload-run.js'
 import { PROCEDURE_CASES, type ProcedurePlan, procedurePlan } from './procedure-plan.js'
 import { ProcedureRun } from './procedure-run.js'
+import { type QueuePlan, QueueRun } from './queue-run.js'
+import { QUEUE_NODES } from './queues/queue-service.js'
 import { RUNNER_NODES } from './runners/job-service.js'
 import type { RunnerFault } from './runners/runner-faults.js'
 import { RunnerSweep } from './runner-sweep.js'
@@ -167,6 +169,15 @@ export function orderCheck(plan?: OrderPlan): NamedSimulation {
   )
 }
 
+/** Returns the check of queues, with this plan or with a random plan. */
+export function queueCheck(plan?: QueuePlan): NamedSimulation {
+  return shipped(
+    'the jobs of each key run in order, and none is lost, during kills, pauses, partitions and deploys',
+    { nodes: QUEUE_NODES, limitMs: 2 * HOUR_MS },
+    (world) => new QueueRun(world, plan),
+  )
+}
+
 const OVERLOAD: NamedSimulation = {
   says: `an overloaded type keeps serving at capacity, says so, and recovers (seeds 1 to ${OVERLOAD_CASES})`,
   options: { nodes: OVERLOAD_NODES, checks: false },
@@ -204,6 +215,7 @@ export const ENTITY_SWEEPS: ReadonlyMap<string, NamedSimulation> = new Map([
   ['entities-departures', departureCheck()],
   ['entities-call-ids', callIdCheck()],
   ['entities-orders', orderCheck()],
+  ['entities-queues', queueCheck()],
   ['entities-overload', OVERLOAD],
   ['entities-memory', MEMORY],
   ['entities-isolation', isolationCheck(isolationPlan)],
