@@ -140,7 +140,7 @@ interface Failing {
   readonly report: Report
   readonly count: number
   readonly sinceMs: number
-  /** The members on which attempts have failed. */
+  /** The members on which all failed attempts of some entity have run. */
   readonly runners: readonly string[]
   /** The texts that replace those of the report. */
   readonly obstacle: Pick<Report, 'effect' | 'help'> | undefined
@@ -338,5 +338,6 @@ export class EntityStatus {
 }
 
 function runnersOf(failures: readonly EntityFailure[]): string[] {
-  return [...new Set(failures.flatMap(({ runner }) => runner ?? []))].sort()
+  const local = failures.filter(({ isWidespread }) => !isWidespread)
+  return [...new Set(local.flatMap(({ runner }) => runner ?? []))].sort()
 }

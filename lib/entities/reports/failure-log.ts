@@ -66,6 +66,8 @@ export interface EntityFailure {
   readonly at: number
   /** The id of the member on which the function of a task has failed. */
   readonly runner?: string | undefined
+  /** @internal Set if an earlier failure was on another or an unknown member, so `runner` is not to blame. */
+  readonly isWidespread?: true
   /** Set if the work may have ended a process. */
   readonly isCrash?: true
   /** Set if the work is not retried, because it would repeat a change. */
@@ -152,7 +154,9 @@ export class FailureLog {
     const { message, cause, runner } = typeof problem === 'string' ? { message: problem } : problem
     const stack = framesOf(cause)
     const earlier = this.byKind.get(kind)?.entries.get(key)
-    const { count = 0, since = at } = earlier && earlier.expiresAt > at ? earlier.failure : {}
+    const previous = earlier && earlier.expiresAt > at ? earlier.failure : undefined
+    const { count = 0, since = at } = previous ?? {}
+    const isWidespread = previous && (previous.isWidespread || previous.runner !== runner)
     this.set(
       {
         key,
@@ -163,6 +167,7 @@ export class FailureLog {
         at,
         ...(stack && { stack }),
         ...(runner && { runner }),
+        ...(isWidespread && { isWidespread }),
         ...(mark === 'crash' && { isCrash: true }),
         ...(mark === 'held' && { isHeld: true }),
         ...(isRememberedError(cause) && { isRemembered: true }),
