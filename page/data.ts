@@ -58,6 +58,8 @@ export interface Trouble {
   readonly help: string
   readonly members: readonly string[]
   readonly ring?: string
+  /** Added by the page to a problem that several members report. */
+  readonly details?: string
 }
 
 /** A distribution. `atMost` lists the upper bound of each bucket with its cumulative count. */

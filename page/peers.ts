@@ -1,5 +1,6 @@
 // Some problems, such as failing workers, are known only to the member that has them.
 import { useRef, useState } from 'preact/hooks'
+import { type SharedProblem, describeParts, sharedProblems } from '../lib/base/shared-problems.ts'
 import { compare, isLive, read, type Status, type Trouble } from './data.ts'
 import { FAILURES, type TypeFigures } from './entity-figures.ts'
 import { usePolling } from './polling.ts'
@@ -36,27 +37,43 @@ function isKnownToAll({ code }: Trouble): boolean {
   return code in FAILURES || code === 'MEMBERS_FAULTY' || code === 'MEMBERS_SUSPECT'
 }
 
-/** Adds the problems that only other members report. The figures cover the stores of any cluster. */
+/** Merges the problems of all members. The figures cover the stores of a cluster of any size. */
 export function withPeerTroubles(
   status: Status,
   peers: readonly Status[],
   types: readonly TypeFigures[],
 ): Status {
-  const hosts = types.flatMap(({ members }) => members)
-  // The status is more recent than the figures of the same member.
-  const reports = [...hosts, ...peers.map(({ id, troubles }) => ({ member: id, troubles }))]
-    .filter(({ member }) => member !== status.id)
-    .flatMap(({ member, troubles }) => troubles.map((trouble) => ({ member, trouble })))
-    .filter(({ trouble }) => !isKnownToAll(trouble))
-  const keyOf = ({ code, ring }: Trouble): string => `${code} ${ring}`
-  const troubles = [...status.troubles]
-  for (const [key, group] of Map.groupBy(reports, ({ trouble }) => keyOf(trouble))) {
-    if (status.troubles.some((own) => keyOf(own) === key)) continue
-    // A single name would suggest that only one machine is affected.
-    const members = [...new Set(group.map(({ member }) => member))].toSorted(compare)
-    const names = members.length > MAX_NAMES ? `${members.length} members` : members.join(', ')
-    const [{ trouble }] = group
-    troubles.push({ ...trouble, message: `${trouble.message} (reported by ${names})`, members })
-  }
+  // A member's status contains the problems in its figures too.
+  const hosts = types
+    .flatMap(({ members }) => members)
+    .filter(({ member }) => ![status, ...peers].some(({ id }) => id === member))
+    .map(({ member, troubles }) => ({ id: member, troubles }))
+  const others = [...peers, ...hosts]
+    .map(({ id, troubles }) => ({ id, troubles: troubles.filter((one) => !isKnownToAll(one)) }))
+    .toSorted((one, other) => compare(one.id, other.id))
+  const troubles = sharedProblems([status, ...others]).map((one) => withReporters(one, status.id))
   return { ...status, troubles: troubles.toSorted((a, b) => Number(b.urgent) - Number(a.urgent)) }
+}
+
+/** Names the members that report a problem. A long list would fill the headline, so it is shown below. */
+function withReporters(
+  { trouble, reporters, parts }: SharedProblem<Trouble>,
+  self: string,
+): Trouble {
+  const ids = [...new Set(reporters)].toSorted(compare)
+  if (ids.includes(self) && (ids.length === 1 || trouble.members.length > 0)) return trouble
+  const list = parts.length > 0 ? describeParts(parts) : ids.join(', ')
+  const isLong = ids.length > MAX_NAMES
+  const short = parts.length > 0 ? list : `reported by ${list}`
+  const example = parts.find(({ keys }) => keys !== '')
+  const details = [
+    isLong && `Members: ${list}.`,
+    example && `On ${example.id}, ${example.keys}.`,
+  ].filter(Boolean)
+  return {
+    ...trouble,
+    message: `${trouble.message} (${isLong ? `reported by ${ids.length} members` : short})`,
+    members: trouble.members.length > 0 ? trouble.members : ids,
+    details: details.join(' '),
+  }
 }

@@ -1,4 +1,5 @@
 import { hash32String } from '../base/hash.js'
+import { describeParts, sharedProblems } from '../base/shared-problems.js'
 import type { AdapterStatus, ClusterStatus, Trouble } from '../cluster/index.js'
 import { formatDuration } from '../terminal/index.js'
 
@@ -53,25 +54,19 @@ export function abbreviateIds(ids: readonly string[]): string {
 
 /**
  * Formats each distinct problem as one line with advice. If only some members report a problem, the
- * line names them.
+ * line names them. A total is followed by a line for the keys of each member, if they are visible.
  */
 export function problemLines(all: readonly Pick<StatusSummary, 'id' | 'troubles'>[]): string[] {
-  const reporters = new Map<string, string[]>()
-  const first = new Map<string, StatusSummary['troubles'][number]>()
-  for (const { id, troubles } of all) {
-    for (const trouble of troubles) {
-      const { code, ring, members, message } = trouble
-      const key = JSON.stringify([code, ring, members, message])
-      reporters.set(key, [...(reporters.get(key) ?? []), id])
-      if (!first.has(key)) first.set(key, trouble)
-    }
-  }
-  return [...first].map(([key, { message, sinceMs, help, isFault, members }]) => {
-    const by = reporters.get(key) as string[]
+  return sharedProblems(all).flatMap(({ trouble, reporters: by, parts }) => {
+    const { message, sinceMs, help, isFault, members } = trouble
     const since = sinceMs < 1_000 ? '' : ` (${formatDuration(sinceMs)})`
     const isOfSelf = !isFault && by.length === 1 && members.length === 1 && by[0] === members[0]
     // The message of a network fault already ends with advice.
     const advice = isFault ? '' : `; ${help}`
+    if (parts.length > 0) {
+      const keyLines = parts.flatMap(({ id, keys }) => (keys ? [`${id}: ${keys}`] : []))
+      return [`${message} (${describeParts(parts)})${since}${advice}`].concat(keyLines)
+    }
     return `${by.length < all.length && !isOfSelf ? `${abbreviateIds(by)}: ` : ''}${message}${since}${advice}`
   })
 }

@@ -73,3 +73,23 @@ t.test('the waiting tasks are a lower bound while some are only in the store', a
     'entities jobs here: at least 650 waiting tasks',
   ])
 })
+
+t.test("the counts of the members' own workers and slots are added up", async (t) => {
+  const linesOf = (code, ...messages) => {
+    const all = messages.map((publicMessage, index) => {
+      const message = index === 0 ? `${publicMessage}; this affects slot 7` : publicMessage
+      const trouble = { code, message, publicMessage, help: 'fix', members: [], sinceMs: 0 }
+      return { id: `m${index}`, troubles: [trouble] as unknown as StatusSummary['troubles'] }
+    })
+    return problemLines(all)
+  }
+  const one = '1 of the workers in ring "feeds" keeps failing'
+  t.same(linesOf('WORKERS_FAILING', one, one, '25 of the workers in ring "feeds" keep failing'), [
+    '27 of the workers in ring "feeds" keep failing (1 on m0, 1 on m1, 25 on m2); fix',
+    'm0: this affects slot 7',
+  ])
+  t.same(linesOf('SLOTS_WAITING', '2 slots wait: a', '3 slots wait: b', '3 slots wait: b'), [
+    'm0: 2 slots wait: a; this affects slot 7; fix',
+    '6 slots wait: b (3 on m1, 3 on m2); fix',
+  ])
+})
