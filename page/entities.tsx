@@ -116,6 +116,7 @@ export function Entities({ status, history, isLost, request, show }: EntitiesPro
         show={show}
         members={status.members.length}
         hasRules={selected.total('taskRules') > 0}
+        taskFailures={selected.total('tasksFailed')}
       />
     </section>
   )

@@ -1,6 +1,6 @@
 import { useContext, useEffect, useRef, useState } from 'preact/hooks'
 import { AdminToken, ExpiryNote, TokenInput, tokenIn } from './admin-token.tsx'
-import { formatMs, formatRate, formatSize, read } from './data.ts'
+import { formatDuration, formatMs, formatRate, formatSize, read } from './data.ts'
 import type { EntityError } from './entity-data.ts'
 import { EntityDetails } from './entity-details.tsx'
 import { Failures } from './entity-failures.tsx'
@@ -26,6 +26,7 @@ interface EntityKeysProps {
   /** The size of the cluster. Each refresh queries every member. */
   readonly members: number
   readonly hasRules: boolean
+  readonly taskFailures: number
   readonly request: Selection | undefined
   show(request: Selection): void
 }
@@ -73,7 +74,7 @@ function TokenForm({ type, request }: EntityKeysProps) {
   )
 }
 
-function Keys({ type, members, hasRules, request, show }: EntityKeysProps) {
+function Keys({ type, members, hasRules, taskFailures, request, show }: EntityKeysProps) {
   const { setToken } = useContext(AdminToken)
   const everyMs = Math.max(2_000, 40 * members)
   const { data, error } = useEntityRoute<NotableKeys>('entities/notable', { type }, everyMs)
@@ -121,7 +122,13 @@ function Keys({ type, members, hasRules, request, show }: EntityKeysProps) {
           close={() => show({ type })}
         />
       )}
-      <TypeTasks type={type} hasRules={hasRules} everyMs={everyMs} link={link} />
+      <TypeTasks
+        type={type}
+        hasRules={hasRules}
+        failures={taskFailures}
+        everyMs={everyMs}
+        link={link}
+      />
       {data && (
         <div class="rankings">
           {ranking(
@@ -156,6 +163,8 @@ interface Listing {
   readonly keys: readonly string[]
   readonly cursor?: string
   readonly note?: string
+  /** When the page arrived. */
+  readonly at?: number
 }
 
 function KeySearch({ type, link, inspect }: KeySearchProps) {
@@ -170,7 +179,7 @@ function KeySearch({ type, link, inspect }: KeySearchProps) {
     const page = await read<Listing>(`entities/keys?${query}`, token, ENTITY_TIMEOUT_MS).catch(
       ({ message }: Error) => ({ keys: [], note: `The keys cannot be listed: ${message}` }),
     )
-    if (request === latest.current) setListing({ ...page, prefix })
+    if (request === latest.current) setListing({ ...page, prefix, at: Date.now() })
   }
   const submit = (event: Event): void => {
     event.preventDefault()
@@ -201,6 +210,9 @@ function KeySearch({ type, link, inspect }: KeySearchProps) {
             </li>
           )}
         </ul>
+      )}
+      {listing?.at !== undefined && listing.note === undefined && (
+        <p class="quiet">Listed {formatDuration(Date.now() - listing.at)} ago.</p>
       )}
     </>
   )

@@ -1,3 +1,8 @@
+import {
+  LITERAL_STAR,
+  describeEmptyGroup,
+  describeUnknownName,
+} from '../lib/base/task-rule-text.ts'
 import { read } from './data.ts'
 import { ENTITY_TIMEOUT_MS, post } from './entity-route.ts'
 
@@ -49,6 +54,11 @@ export interface FailedTasks {
   readonly cursor?: string | undefined
 }
 
+/** See `TaskPage` in lib/entities/operations/task-selection.ts. */
+interface TaskPage extends FailedTasks {
+  readonly isUnknownName?: true
+}
+
 /** Sends the requests for the tasks of one type. The changes resolve with the text of their result. */
 export class TaskRequests {
   private readonly type: string
@@ -59,18 +69,8 @@ export class TaskRequests {
     this.token = token
   }
 
-  /** Lists failed tasks until there are at least `count`, or the pages have been used up. */
-  async failed(selector: Selector, count: number, maxPages: number): Promise<FailedTasks> {
-    const [tasks, unreadable]: [FailedTask[], string[]] = [[], []]
-    let cursor: string | undefined = ''
-    for (let pages = 0; cursor !== undefined && tasks.length < count && pages < maxPages; pages++) {
-      const query = new URLSearchParams({ type: this.type, ...selector, status: 'failed', cursor })
-      const page: FailedTasks = await read(`tasks/list?${query}`, this.token, ENTITY_TIMEOUT_MS)
-      tasks.push(...page.tasks)
-      unreadable.push(...page.unreadable)
-      cursor = page.cursor
-    }
-    return { tasks, unreadable, cursor }
+  failed(selector: Selector, count: number, maxPages: number): Promise<FailedTasks> {
+    return this.list({ ...selector, status: 'failed' }, count, maxPages)
   }
 
   async retry({ tasks, unreadable }: FailedTasks): Promise<string> {
@@ -89,13 +89,53 @@ export class TaskRequests {
     throw new Error(`Only ${summary}: ${error ?? `the record of ${unreadable[0]} cannot be read`}.`)
   }
 
-  async changeRule(verb: 'pause' | 'resume', request: object): Promise<string> {
+  async changeRule(
+    verb: 'pause' | 'resume',
+    request: Selector & { reason?: unknown },
+  ): Promise<string> {
     const list = await this.post<RuleList>(verb, request)
-    if (list.unconfirmed.length === 0)
-      return list.isChanged ? 'done' : 'there was nothing to change'
-    throw new Error(
-      `The change is stored, but these hosts have not confirmed it: ${hostsOf(list)}.`,
+    if (list.unconfirmed.length > 0) {
+      throw new Error(
+        `The change is stored, but these hosts have not confirmed it: ${hostsOf(list)}.`,
+      )
+    }
+    const warning = verb === 'pause' ? await this.checkGroup(request, list) : undefined
+    return warning ?? (list.isChanged ? 'done' : 'there was nothing to change')
+  }
+
+  /** Any string can be a group, so only its tasks can confirm the spelling. Returns a warning, if any. */
+  private async checkGroup(
+    { name, group }: Selector,
+    { rules }: RuleList,
+  ): Promise<string | undefined> {
+    if (group === undefined) return undefined
+    if (group === '*') return `the rule is stored, but ${LITERAL_STAR}`
+    const rule = rules.find((one) => one.name === name && one.group === group)
+    if (rule === undefined || rule.waitingTasks + rule.runningTasks > 0) return undefined
+    return this.list({ group }, 1, Infinity).then(
+      ({ tasks }) => (tasks.length > 0 ? undefined : describeEmptyGroup(group)),
+      ({ message }: Error) => `the rule is stored, but its group cannot be checked: ${message}`,
     )
+  }
+
+  /** Lists tasks until there are at least `count`, or the pages have been used up. */
+  private async list(
+    filter: Selector & { status?: string },
+    count: number,
+    maxPages: number,
+  ): Promise<FailedTasks> {
+    const [tasks, unreadable]: [FailedTask[], string[]] = [[], []]
+    let cursor: string | undefined = ''
+    for (let pages = 0; cursor !== undefined && tasks.length < count && pages < maxPages; pages++) {
+      const query = new URLSearchParams({ type: this.type, ...filter, cursor })
+      const page: TaskPage = await read(`tasks/list?${query}`, this.token, ENTITY_TIMEOUT_MS)
+      tasks.push(...page.tasks)
+      unreadable.push(...page.unreadable)
+      cursor = page.cursor
+      if (page.isUnknownName && cursor === undefined && tasks.length === 0)
+        throw new Error(describeUnknownName(this.type, filter.name))
+    }
+    return { tasks, unreadable, cursor }
   }
 
   private post<T>(verb: string, request: object): Promise<T> {

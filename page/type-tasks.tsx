@@ -17,8 +17,10 @@ import {
 } from './task-data.ts'
 
 const SHOWN_TASKS = 10
-/** A listing searches the store, so it is not polled, and ends after this many requests. */
+/** A listing searches the store, so it ends after this many requests. */
 const MAX_PAGES = 10
+/** How old a list must be before it is refreshed. Only a new failure or an error causes a refresh. */
+const MIN_LIST_AGE_MS = 10_000
 const RETRY_EFFECT =
   'The function and the callback of each task run again, with the same arguments.'
 const NO_RULES = <p class="quiet">No rule pauses or limits the tasks.</p>
@@ -30,30 +32,47 @@ interface Action {
   run(form: FormData): Promise<string>
 }
 
+/** The result of a search, the time at which it arrived, and the total of failures before it. */
+interface Listing {
+  readonly failed: FailedTasks | Error
+  readonly at: number
+  readonly failures: number
+}
+
 interface TypeTasksProps {
   readonly type: string
   /** Whether the figures show a rule. Reading the rules queries every host. */
   readonly hasRules: boolean
+  /** A total that changes whenever a task fails. */
+  readonly failures: number
   readonly everyMs: number
   link(key: string): ComponentChild
 }
 
 /** Shows the rules and the failed tasks of a type, and can pause, resume and retry tasks. */
-export function TypeTasks({ type, hasRules, everyMs, link }: TypeTasksProps) {
+export function TypeTasks({ type, hasRules, failures, everyMs, link }: TypeTasksProps) {
   const requests = new TaskRequests(type, useContext(AdminToken).token)
   const [selector, setSelector] = useState<Selector>({})
   /** A new object lists the failed tasks again. */
   const [listed, setListed] = useState<Selector>({})
-  const [failed, setFailed] = useState<FailedTasks | Error>()
+  const [listing, setListing] = useState<Listing>()
   const [action, setAction] = useState<Action>()
   const [result, setResult] = useState<string>()
   useEffect(() => {
     let isCurrent = true
-    const show = (next: FailedTasks | Error): void => void (isCurrent && setFailed(next))
-    setFailed(undefined)
+    const show = (failed: FailedTasks | Error): void => {
+      if (isCurrent) setListing({ failed, at: Date.now(), failures })
+    }
     void requests.failed(listed, SHOWN_TASKS + 1, MAX_PAGES).then(show, show)
     return () => void (isCurrent = false)
   }, [listed])
+  const failed = listing?.failed
+  const ageMs = listing ? Date.now() - listing.at : 0
+  const isDue =
+    ageMs >= MIN_LIST_AGE_MS && (failed instanceof Error || listing?.failures !== failures)
+  useEffect(() => {
+    if (isDue) setListed((current) => ({ ...current }))
+  }, [isDue])
 
   const ask = (name: string, of: ComponentChild, text: ComponentChild, run: Action['run']) => {
     const subject = (
@@ -114,10 +133,12 @@ export function TypeTasks({ type, hasRules, everyMs, link }: TypeTasksProps) {
   )
   const submit = (event: Event): void => {
     event.preventDefault()
+    setListing(undefined)
     setListed({ ...selector })
   }
   const report = (text: string): void => {
     setResult(`${formatTime(Date.now())} ${text}`)
+    setListing(undefined)
     setListed((current) => ({ ...current }))
   }
   return (
@@ -149,7 +170,7 @@ export function TypeTasks({ type, hasRules, everyMs, link }: TypeTasksProps) {
       {failed instanceof Error ? (
         <p class="busy">The failed tasks cannot be listed: {failed.message}</p>
       ) : (
-        failed && <Failed {...failed} selector={listed} link={link} retry={retry} />
+        failed && <Failed {...failed} ageMs={ageMs} selector={listed} link={link} retry={retry} />
       )}
     </section>
   )
@@ -173,16 +194,18 @@ function Rules({ type, everyMs, resume }: RulesProps) {
   const columns = ['Applies to', 'Rule', 'Action', 'Age', 'Running', 'Waiting', 'Reason']
   return (
     <>
-      <Table caption="Rules" columns={columns}>
+      <Table isStacked caption="Rules" columns={columns}>
         {rules.map((rule) => (
           <tr key={JSON.stringify([rule.name, rule.group])}>
             <th scope="row">{describe(rule)}</th>
             <td class={rule.paused ? 'busy' : ''}>{limitsOf(rule)}</td>
             <td>{rule.paused ? <button onClick={resume(rule)}>Resume…</button> : '–'}</td>
-            <td>{rule.since ? formatDuration(Math.max(0, Date.now() - rule.since)) : 'default'}</td>
-            <td>{rule.runningTasks.toLocaleString()}</td>
-            <td>{rule.waitingTasks.toLocaleString()}</td>
-            <td class="text">
+            <td data-label="Age">
+              {rule.since ? formatDuration(Math.max(0, Date.now() - rule.since)) : 'default'}
+            </td>
+            <td data-label="Running">{rule.runningTasks.toLocaleString()}</td>
+            <td data-label="Waiting">{rule.waitingTasks.toLocaleString()}</td>
+            <td class="text" data-label="Reason">
               <bdi>{rule.reason ?? '–'}</bdi>
             </td>
           </tr>
@@ -203,11 +226,12 @@ function limitsOf({ paused, running, rate }: Rule): string {
 }
 
 interface FailedProps extends FailedTasks, Pick<TypeTasksProps, 'link'> {
+  readonly ageMs: number
   readonly selector: Selector
   retry(task: FailedTasks['tasks'][number]): () => void
 }
 
-function Failed({ tasks, unreadable, cursor, selector, link, retry }: FailedProps) {
+function Failed({ tasks, unreadable, cursor, ageMs, selector, link, retry }: FailedProps) {
   const isPartial = cursor !== undefined || unreadable.length > 0 || tasks.length > SHOWN_TASKS
   return (
     <>
@@ -245,7 +269,8 @@ function Failed({ tasks, unreadable, cursor, selector, link, retry }: FailedProp
         ) : (
           tasks.length === 0 && 'No failed task was found.'
         )}{' '}
-        A failed task with a callback is kept only if it has the option <code>keepFailedMs</code>.
+        Listed {formatDuration(ageMs)} ago. A failed task with a callback is kept only if it has the
+        option <code>keepFailedMs</code>.
       </p>
     </>
   )

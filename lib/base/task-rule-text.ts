@@ -15,6 +15,16 @@ export const RATE_UNITS: Readonly<Record<string, number>> = { s: 1, min: 60, h: 
 export const LITERAL_STAR =
   'the group "*" is not a wildcard, and selects only a group with that name; omit the group to select all tasks together'
 
+/** Describes a rule whose group may be misspelt. */
+export function describeEmptyGroup(group: string): string {
+  return `the rule is stored, but no task was found in the group "${group}"; remove the rule if the group is misspelt`
+}
+
+/** Describes a task name that neither the class nor a stored task has. */
+export function describeUnknownName(type: string, name: string | undefined): string {
+  return `the entities "${type}" declare no task "${name}", and none was found; check the spelling`
+}
+
 /** Describes a rule for the status and the `gyre` command. A public text omits the group and the reason. */
 export function describeRule(rule: DescribedRule, isPublic: boolean = false): string {
   const { name, group, paused, running, rate, reason } = rule

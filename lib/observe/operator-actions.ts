@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer'
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
-import { GyreError, OptionError, describeSystemError } from '../base/error.js'
+import { GyreError, OptionError, badOption, describeSystemError } from '../base/error.js'
 import { parseStrictJson } from '../base/strict-json.js'
 import { isUnfinished } from '../base/unfinished-action.js'
 import { permissiveMode } from '../base/file-mode.js'
@@ -56,6 +56,8 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
   },
   weight(cluster, { of, setTraits, memberIds }) {
     const weight = of.trim() === '' ? NaN : Number(of)
+    if (Number.isNaN(weight))
+      throw badOption(`weight: expected a number such as 1.5, got ${JSON.stringify(of)}`)
     if (weight === 0) checkDrain(cluster.status(), memberIds())
     setTraits({ weight })
   },

@@ -1,5 +1,10 @@
 import { printable } from '../../base/printable.js'
-import { LITERAL_STAR, RATE_UNITS, describeRule } from '../../base/task-rule-text.js'
+import {
+  LITERAL_STAR,
+  RATE_UNITS,
+  describeEmptyGroup,
+  describeRule,
+} from '../../base/task-rule-text.js'
 import type { TaskRules } from '../../entities/index.js'
 import { UsageError, formatDuration } from '../../terminal/index.js'
 import type { Subcommand, SubcommandContext } from './subcommands.js'
@@ -70,10 +75,8 @@ async function change(
   const rule = result.rules.find((one) => one.name === name && one.group === group)
   const isIdle = rule?.since !== undefined && rule.waitingTasks + rule.runningTasks === 0
   const mustExist = verb !== 'resume' && !allowUnknownName && group !== undefined
-  if (mustExist && isIdle && !(await hasTasksIn({ admin, terminal }, type, group))) {
-    const advice = 'remove the rule if the group is misspelt, or pass --allow-unknown-name'
-    problems.push(`the rule is stored, but no task was found in the group "${group}"; ${advice}`)
-  }
+  if (mustExist && isIdle && !(await hasTasksIn({ admin, terminal }, type, group)))
+    problems.push(`${describeEmptyGroup(group)}, or pass --allow-unknown-name`)
   for (const problem of problems) terminal.err(printable(problem))
   return problems.length > 0 ? 1 : 0
 }

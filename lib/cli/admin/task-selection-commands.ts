@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { countOf } from '../../base/count-of.js'
 import { badOption } from '../../base/error.js'
 import { printable } from '../../base/printable.js'
+import { describeUnknownName } from '../../base/task-rule-text.js'
 import type {
   ListedTask,
   TaskChangeOptions,
@@ -134,8 +135,7 @@ function endpointOf(admin: AdminClient, type: string, interrupted?: AbortSignal)
       >
       hasFoundTasks ||= page.tasks.length > 0
       if (hasFoundTasks || page.cursor !== undefined || !page.isUnknownName) return page
-      const problem = `the entities "${type}" declare no task "${options.name}", and none was found`
-      throw badOption(`${problem}; check the spelling`)
+      throw badOption(describeUnknownName(type, options.name))
     },
     step: (verb, tasks) =>
       admin.post(`tasks/${verb}`, JSON.stringify({ type, tasks })) as Promise<never>,
