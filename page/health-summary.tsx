@@ -1,4 +1,5 @@
 import { useRef, useState } from 'preact/hooks'
+import { pausedSchedulesCaveat } from '../lib/base/schedule-state.ts'
 import { KEPT_SLOTS, keptRings, pausedTypesCaveat } from '../lib/base/status-caveats.ts'
 import { type ActionRequest, undoDrain } from './actions.tsx'
 import {
@@ -17,6 +18,7 @@ import { IdleMembers } from './idle-members.tsx'
 import { MemberHistory } from './members.tsx'
 import { hasTooManyPeers } from './peers.ts'
 import type { RingKeys } from './running-keys.ts'
+import { schedulesOf } from './schedules.tsx'
 
 /** Maximum number of problems that are shown in full. The rest are only counted. */
 const MAX_PROBLEMS = 6
@@ -38,7 +40,8 @@ function caveatOf({ status, keys, figures }: Findings): string | undefined {
   if (keptRings(status.rings).length > 0) return KEPT_SLOTS
   if (figures.error !== undefined) return 'the health of the entities is unknown'
   const paused = pausedTypes(figures)
-  return paused.length > 0 ? pausedTypesCaveat(paused) : undefined
+  if (paused.length > 0) return pausedTypesCaveat(paused)
+  return pausedSchedulesCaveat(schedulesOf(status, figures))
 }
 
 export function headlineOf(findings: Findings): string {
@@ -160,11 +163,12 @@ function Advice({
   act,
   showType,
 }: Pick<HealthSummaryProps, 'act' | 'showType'> & { readonly trouble: Trouble }) {
-  const { code, effect, help, members, ring } = trouble
+  const { code, effect, help, members, ring, details } = trouble
   const [why, setWhy] = useState<string>()
   const isOfMembers = code === 'MEMBERS_FAULTY' || code === 'MEMBERS_SUSPECT'
   return (
     <>
+      {details && <p>{details}</p>}
       <p>
         <b>Impact:</b> {withoutFullStop(effect)}.
       </p>
@@ -227,7 +231,7 @@ export function NoResponse({ status, ageMs, reason, pages }: NoResponseProps) {
       </p>
       <p>
         <b>What to do:</b> open the status page of another member
-        {Object.keys(pages).length > 0 && ':'} <Links status={status} pages={pages} />
+        <Links lead=":" status={status} pages={pages} />
       </p>
     </section>
   )
@@ -245,12 +249,18 @@ export function StaleNotice({ id, ageMs }: { readonly id: string; readonly ageMs
 /** Maximum number of links to other members' status pages. */
 const MAX_LINKS = 6
 
+interface LinksProps extends Pick<NoResponseProps, 'status' | 'pages'> {
+  /** The text before the links. It is omitted if there is no link. */
+  readonly lead: string
+}
+
 /** Links to the status pages of the members that were last known to be live. */
-export function Links({ status, pages }: Pick<NoResponseProps, 'status' | 'pages'>) {
+export function Links({ lead, status, pages }: LinksProps) {
   const all = status?.members.filter((one) => isLive(one) && one.id in pages) ?? []
   const live = all.toSorted((one, other) => compare(one.id, other.id))
   return (
     <>
+      {live.length > 0 && `${lead} `}
       {live.slice(0, MAX_LINKS).map(({ id }) => (
         <>
           <a href={pages[id]}>

@@ -35,6 +35,7 @@ import { Links, NoResponse, HealthSummary, StaleNotice, headlineOf } from './hea
  */
 const everyMs = (members: number): number => Math.max(1_000, 20 * members)
 const PAGES_EVERY_MS = 60_000
+const TIME_ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone
 
 /** The latest status from the member, and the time at which it arrived. */
 interface Seen {
@@ -138,11 +139,9 @@ function Page() {
           <NoResponse status={status} ageMs={ageMs} reason={lost} pages={pages} />
         )}
         <p class="quiet">
-          As seen by <Id id={status.id} />, {formatDuration(ageMs)} ago.{' '}
-          {lost === undefined && Object.keys(pages).length > 0 && (
-            <>
-              View from another member: <Links status={status} pages={pages} />
-            </>
+          As seen by <Id id={status.id} />, {formatDuration(ageMs)} ago. Times are in {TIME_ZONE}.{' '}
+          {lost === undefined && (
+            <Links lead="View from another member:" status={status} pages={pages} />
           )}
         </p>
       </header>
@@ -159,7 +158,7 @@ function Page() {
           request={selection}
           show={select}
         />
-        <Schedules status={status} types={types} />
+        <Schedules status={status} figures={figures} />
         <Adapters status={status} types={types.map(({ type }) => type)} />
         <Rings status={status} />
         {agreed && <Agreement agreed={agreed} />}

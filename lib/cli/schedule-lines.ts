@@ -1,11 +1,10 @@
+import { type ScheduleGauges, lastOutcome, scheduleState } from '../base/schedule-state.js'
 import type { AdapterStatus } from '../cluster/index.js'
 import { formatDuration } from '../terminal/index.js'
 
-type Gauges = Readonly<Record<string, number | undefined>>
-
-/** Formats one line for each schedule. Every host reports all schedules, and the entity type those that it owns. */
-export function scheduleLines(reports: readonly AdapterStatus[]): string[] {
-  const byName = new Map<string, Gauges>()
+/** Returns the gauges of each schedule. Every host reports all schedules, and the entity type those that it owns. */
+export function schedulesIn(reports: readonly AdapterStatus[]): Map<string, ScheduleGauges> {
+  const byName = new Map<string, ScheduleGauges>()
   for (const source of ['schedules', 'entities']) {
     const all = reports.flatMap(({ adapter, labelled = [] }) =>
       adapter === source ? labelled : [],
@@ -13,17 +12,25 @@ export function scheduleLines(reports: readonly AdapterStatus[]): string[] {
     for (const { labels, gauges = {} } of all)
       if ('schedule' in labels) byName.set(labels.schedule, gauges)
   }
-  return [...byName].map(([name, gauges]) => `schedule ${name}: ${describe(gauges)}`)
+  return byName
 }
 
-function describe(gauges: Gauges): string {
-  const { lastRunSeconds, lastRunCompleted, currentRunSeconds, nextRunSeconds } = gauges
+/** Formats one line for each schedule. */
+export function scheduleLines(reports: readonly AdapterStatus[]): string[] {
+  return [...schedulesIn(reports)].map(([name, gauges]) => `schedule ${name}: ${describe(gauges)}`)
+}
+
+function describe(gauges: ScheduleGauges): string {
+  const { lastRunSeconds, lastRunEndSeconds, currentRunSeconds, nextRunSeconds } = gauges
   if (nextRunSeconds === undefined) return 'waiting for its owner to read the store'
-  const outcome = lastRunCompleted ? '' : ' (not completed)'
+  const end = lastRunEndSeconds === undefined ? '' : ` at ${timeOf(lastRunEndSeconds)}`
   const late = gauges.behindSeconds ? ` (${formatDuration(1_000 * gauges.behindSeconds)} late)` : ''
   return [
-    lastRunSeconds === undefined ? 'no last run' : `last run ${timeOf(lastRunSeconds)}${outcome}`,
-    ...(currentRunSeconds === undefined ? [] : [`running ${timeOf(currentRunSeconds)}`]),
+    scheduleState(gauges),
+    lastRunSeconds === undefined
+      ? 'no last run'
+      : `last run ${timeOf(lastRunSeconds)} (${lastOutcome(gauges)}${end})`,
+    ...(currentRunSeconds === undefined ? [] : [`current run ${timeOf(currentRunSeconds)}`]),
     `next run ${timeOf(nextRunSeconds)}${late}`,
   ].join(', ')
 }

@@ -81,6 +81,7 @@ const HARMLESS: readonly Trouble['code'][] = [
   'NO_STREAMS',
   'OVERLOADED',
   'SCHEDULES_DIFFER',
+  'SCHEDULES_FAILING',
   'SLOW',
   'TASKS_PAUSED',
 ]

@@ -10,6 +10,6 @@ export { normalizeRecord } from './records/record-normalizer.js'
 // The simulator fails its tests if an entity changes its state too late.
 export { testLateChanges } from './turns/late-changes.js'
 // A schedule is an entity whose task has the schedule's name, and whose failed runs are kept elsewhere.
-export { clockLeadMs } from './entity-type.js'
+export { clockLeadMs, isTaskPaused } from './entity-type.js'
 export { TASK_NAME } from './tasks/declaration/entity-task.js'
 export { keepFailedTask } from './tasks/declaration/failed-task.js'

@@ -348,6 +348,25 @@ const SCHEDULES: readonly Definition[] = [
   ],
   [
     'gauge',
+    'lastRunFailed',
+    'last_run_failed',
+    '1 if the latest run that has ended has failed, and otherwise 0.',
+  ],
+  [
+    'gauge',
+    'lastRunEndSeconds',
+    'last_run_end_timestamp_seconds',
+    'Time at which the latest run ended, in seconds since the Unix epoch.',
+  ],
+  ['gauge', 'paused', 'paused', '1 while the schedule is paused, and otherwise 0.'],
+  [
+    'gauge',
+    'currentRunFailures',
+    'current_run_failures',
+    'Number of failed attempts of the run that has begun and has not ended.',
+  ],
+  [
+    'gauge',
     'currentRunSeconds',
     'current_run_timestamp_seconds',
     'Due time of the run that has begun and has not ended, in seconds since the Unix epoch.',

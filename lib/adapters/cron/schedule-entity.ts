@@ -35,6 +35,8 @@ export interface ScheduleEnv {
 interface EndedRun {
   readonly dueAt: number
   readonly status: 'completed' | 'failed' | 'cancelled'
+  /** Absent if release 0.9.0 has recorded the run. */
+  readonly endedAt?: number
 }
 
 /** Describes a schedule that a host declares. */
@@ -151,7 +153,8 @@ export class ScheduleEntity extends Entity<ScheduleEnv> {
     const dueAt = this.begin()
     state.isStarted = false
     state.unfinished.shift()
-    if (dueAt !== undefined && dueAt >= (state.last?.dueAt ?? 0)) state.last = { dueAt, status }
+    if (dueAt !== undefined && dueAt >= (state.last?.dueAt ?? 0))
+      state.last = { dueAt, status, endedAt: this.#now }
     return dueAt
   }
 

@@ -6,21 +6,31 @@ import { type Timing, isSameTiming, isTiming } from './timing.js'
 const BEHIND_MS = 60_000
 /** How far in the future the last run must be to be a problem. It is the tolerated skew of the clocks. */
 const AHEAD_MS = 60_000
+/** How many attempts of a run must fail before its schedule is a problem. */
+const REPEATED_FAILURES = 3
 const MAX_NAMED_SCHEDULES = 3
+
+/** What an owner publishes about a schedule. Release 0.9.0 ignores `failures`, and does not send it. */
+export interface PublishedSummary extends ScheduleSummary {
+  /** The number of failed attempts of the current run. */
+  readonly failures?: number | undefined
+}
 
 export interface ListedSchedule {
   readonly name: string
   /** Undefined until the schedule's owner has read its entity. */
-  readonly summary: ScheduleSummary | undefined
+  readonly summary: PublishedSummary | undefined
   readonly isOwn: boolean
+  readonly isPaused: boolean
   /** The timings that the hosts declare. The list is empty while a rollout could explain a difference. */
   readonly timings: readonly Timing[]
 }
 
 /** Validates a summary that another member has sent. */
-export function isSummary(value: unknown): value is ScheduleSummary {
-  const { timing, nextAt, runningAt = 0, last } = Object(value)
-  return isTiming(timing) && [nextAt, runningAt, last?.dueAt ?? 0].every(Number.isFinite)
+export function isSummary(value: unknown): value is PublishedSummary {
+  const { timing, nextAt, runningAt = 0, failures = 0, last } = Object(value)
+  const numbers = [nextAt, runningAt, failures, last?.dueAt ?? 0, last?.endedAt ?? 0]
+  return isTiming(timing) && numbers.every(Number.isFinite)
 }
 
 /** Describes all schedules of the cluster. The command, the page and the metrics depend on the gauges' names. */
@@ -46,6 +56,7 @@ export function typeReport(
     now,
   )
   const problems = [
+    ...failingProblems(type, schedules),
     ...behindProblems(type, schedules, now),
     ...aheadProblems(schedules, now),
     ...differenceProblems(schedules),
@@ -54,24 +65,44 @@ export function typeReport(
 }
 
 function labelledOf(schedules: readonly ListedSchedule[], now: number): AdapterStatus['labelled'] {
-  return schedules.map(({ name, summary }) => {
-    return { labels: { schedule: name }, gauges: summary && gaugesOf(summary, now) }
+  return schedules.map(({ name, summary, isPaused }) => {
+    const gauges = summary && { ...gaugesOf(summary, now), paused: Number(isPaused) }
+    return { labels: { schedule: name }, gauges }
   })
 }
 
 function gaugesOf(
-  { nextAt, runningAt, last }: ScheduleSummary,
+  { nextAt, runningAt, failures = 0, last }: PublishedSummary,
   now: number,
 ): Record<string, number> {
   return {
     nextRunSeconds: nextAt / 1_000,
     behindSeconds: Math.floor(Math.max(0, now - nextAt) / 1_000),
-    ...(runningAt !== undefined && { currentRunSeconds: runningAt / 1_000 }),
+    ...(runningAt !== undefined && {
+      currentRunSeconds: runningAt / 1_000,
+      currentRunFailures: failures,
+    }),
     ...(last && {
       lastRunSeconds: last.dueAt / 1_000,
       lastRunCompleted: Number(last.status === 'completed'),
+      lastRunFailed: Number(last.status === 'failed'),
     }),
+    ...(last?.endedAt !== undefined && { lastRunEndSeconds: Math.floor(last.endedAt / 1_000) }),
   }
+}
+
+/** The problem of the entity type names neither the schedule nor the job. */
+function failingProblems(type: string, schedules: readonly ListedSchedule[]): AdapterProblem[] {
+  const failing = schedules.filter(({ summary }) => (summary?.failures ?? 0) >= REPEATED_FAILURES)
+  if (failing.length === 0) return []
+  const problem = {
+    code: 'SCHEDULES_FAILING',
+    message: `the ${subjectOf(failing, 'keeps', 'keep')} failing`,
+    effect: 'the run is retried for about five minutes, and later runs wait',
+    help: `fix the job or the service that it needs; to see the error, run gyre entities show ${type} ${failing[0].name}`,
+    urgent: true,
+  }
+  return [problem]
 }
 
 function behindProblems(
@@ -127,9 +158,13 @@ function differenceProblems(schedules: readonly ListedSchedule[]): AdapterProble
   return [problem]
 }
 
-function subjectOf(schedules: readonly ListedSchedule[]): string {
+function subjectOf(
+  schedules: readonly ListedSchedule[],
+  singular: string = 'is',
+  plural: string = 'are',
+): string {
   const names = schedules.slice(0, MAX_NAMED_SCHEDULES).map(({ name }) => `"${name}"`)
-  if (names.length === 1) return `schedule ${names[0]} is`
+  if (names.length === 1) return `schedule ${names[0]} ${singular}`
   const others = schedules.length - names.length
-  return `schedules ${names.join(', ')}${others > 0 ? ` and ${others} more` : ''} are`
+  return `schedules ${names.join(', ')}${others > 0 ? ` and ${others} more` : ''} ${plural}`
 }

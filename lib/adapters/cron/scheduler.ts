@@ -1,15 +1,20 @@
 import { badOption } from '../../base/error.js'
+import { SCHEDULES_TYPE as TYPE } from '../../base/schedule-state.js'
 import { setSharedInterval } from '../../base/shared-interval.js'
 import { type EntityStore, type RegisteredEntities, entities } from '../../entities/index.js'
-import { clockLeadMs } from '../../entities/internal.js'
+import { clockLeadMs, isTaskPaused } from '../../entities/internal.js'
 import type { Cluster } from '../../index.js'
 import { HostDocuments } from './host-documents.js'
-import { ScheduleEntity, type ScheduleEnv, type ScheduleSummary } from './schedule-entity.js'
-import { type ListedSchedule, clusterReport, isSummary, typeReport } from './schedule-status.js'
+import { ScheduleEntity, type ScheduleEnv } from './schedule-entity.js'
+import {
+  type ListedSchedule,
+  type PublishedSummary,
+  clusterReport,
+  isSummary,
+  typeReport,
+} from './schedule-status.js'
 import { type Timing, isSameTiming, isTiming } from './timing.js'
 
-/** The entity type of all schedules. One type for each schedule would need a ring for each schedule. */
-const TYPE = 'gyre:schedules'
 /** Each slot costs memory. A job runs on any host, so the owners need no fine balance. */
 const SLOTS = 128
 const TICK_MS = 1_000
@@ -36,7 +41,7 @@ export class Scheduler implements ScheduleEnv {
   private readonly cluster: Cluster
   private readonly jobs = new Map<string, Job>()
   private readonly declarations: HostDocuments<Timing>
-  private readonly summaries: HostDocuments<ScheduleSummary>
+  private readonly summaries: HostDocuments<PublishedSummary>
   /** The schedules whose summaries may be out of date. */
   private readonly stale = new Set<string>()
   /** The schedules whose entries in `reviewTimes` may be out of date. Undefined stands for all schedules. */
@@ -193,7 +198,9 @@ export class Scheduler implements ScheduleEnv {
     try {
       const entity = this.type.get(name)
       await entity.review()
-      this.summaries.set(name, await entity.summary())
+      const summary = await entity.summary()
+      const details = summary?.runningAt === undefined ? undefined : await this.type.inspect(name)
+      this.summaries.set(name, summary && { ...summary, failures: details?.tasks?.[0]?.failures })
     } catch {
       // The type reports the cause. The summary is kept, so that the schedule is seen to fall behind.
       this.stale.add(name)
@@ -213,7 +220,8 @@ export class Scheduler implements ScheduleEnv {
       const summary =
         (owner && summaries.of(owner.id)?.get(name)) ?? all.find((one) => one.has(name))?.get(name)
       const timings = declarations.flatMap((document) => document.get(name) ?? [])
-      return { name, summary, isOwn: owner?.isSelf === true, timings }
+      const isPaused = isTaskPaused(this.cluster, TYPE, name)
+      return { name, summary, isOwn: owner?.isSelf === true, isPaused, timings }
     })
   }
 }

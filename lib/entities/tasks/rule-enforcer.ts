@@ -127,6 +127,11 @@ export class RuleEnforcer {
     return this.rules.some((rule) => rule.name === name) || this.deps.dispatcher.backlog.knows(name)
   }
 
+  /** Returns whether a rule pauses the tasks of this name that have no group. */
+  pauses(name: string): boolean {
+    return this.rules.some((rule) => rule.paused && !rule.group && (rule.name ?? name) === name)
+  }
+
   status(): Pick<AdapterStatus, 'gauges' | 'rules'> {
     const wallMs = this.clock.wallMs()
     const rules = this.report().map(({ since, runningTasks, waitingTasks, ...rule }) => ({

@@ -42,12 +42,12 @@ t.test('an operator pauses a schedule, and sees it in the status', { skip }, asy
   const newYear = `${new Date().getUTCFullYear() + 1}-01-01`
   const browser = await chromium.launch({ executablePath: CHROMIUM, args: ['--no-sandbox'] })
   t.teardown(() => browser.close())
-  const page = await browser.newPage()
+  const page = await browser.newPage({ locale: 'sv', timezoneId: 'UTC' })
   page.on('pageerror', (error) => void t.error(error))
   await page.goto(url)
   const rows = page.getByRole('table', { name: 'Due times' }).getByRole('row')
   await rows.filter({ hasText: new RegExp(`yearly.*${newYear} 00:00:00`) }).waitFor()
-  await rows.filter({ hasText: /tick\d{4}-.* s late/ }).waitFor()
+  await rows.filter({ hasText: /tickpaused.* s late/ }).waitFor()
   await saveScreenshot(page.locator('body'), 'schedules')
 
   await gyre('tasks resume gyre:schedules --name tick')
@@ -58,6 +58,6 @@ t.test('an operator pauses a schedule, and sees it in the status', { skip }, asy
     times.map((_, at) => times[0] + 1_000 * at),
   )
   const status = await gyre('status --all')
-  t.match(status, /schedule tick: last run \d{4}-\S+Z, .*next run \d{4}-/)
-  t.match(status, `schedule yearly: no last run, next run ${newYear}T00:00:00Z`)
+  t.match(status, /schedule tick: \w+, last run \d{4}-\S+Z .*next run \d{4}-/)
+  t.match(status, `schedule yearly: idle, no last run, next run ${newYear}T00:00:00Z`)
 })

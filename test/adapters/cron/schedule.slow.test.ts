@@ -425,10 +425,12 @@ t.test('the status and the metrics show the last and the next run', async (t) =>
       await world.until(() => fleet.finished('job').length === 1, 70_000)
       await world.sleep(5_000)
       const [last] = fleet.finished('job')
-      const line = `schedule job: last run ${iso(last)}, next run ${iso(last + 60_000)}`.replaceAll(
-        '.000',
-        '',
-      )
+      const end = fleet.gauges('job').lastRunEndSeconds
+      const line =
+        `schedule job: idle, last run ${iso(last)} (completed at ${iso(1_000 * end)}), next run ${iso(last + 60_000)}`.replaceAll(
+          '.000',
+          '',
+        )
       const reports = fleet.nodes.map((index) => fleet.status(index).adapters)
       for (const adapters of [...reports, reports.flat()])
         t.same(
@@ -446,6 +448,9 @@ t.test('the status and the metrics show the last and the next run', async (t) =>
         [
           ['gyre_schedule_last_run_timestamp_seconds', last / 1_000],
           ['gyre_schedule_last_run_completed', 1],
+          ['gyre_schedule_last_run_failed', 0],
+          ['gyre_schedule_last_run_end_timestamp_seconds', end],
+          ['gyre_schedule_paused', 0],
           ['gyre_schedule_next_run_timestamp_seconds', last / 1_000 + 60],
           ['gyre_schedule_behind_seconds', 0],
         ],
