@@ -2,8 +2,12 @@
 // with many rings, the idle CPU time of a ring with many slots, and the wait at a cold start.
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { BASELINE, baselineFolder } from './baseline.js'
+import { SHARED_KEYS } from './entities/build.js'
 import { formatNumber, freePort, median, sleep, table } from './report.js'
 
 const CURRENT_FOLDER = fileURLToPath(new URL('..', import.meta.url))
@@ -35,7 +39,9 @@ async function withMembers(folder, work) {
   const children = []
   const start = async (options) => {
     const program = new URL('children/ring-costs-member.js', import.meta.url)
-    const child = fork(program, [folder, JSON.stringify(options)], { execArgv: [] })
+    const child = fork(program, [folder, JSON.stringify({ keys: SHARED_KEYS, ...options })], {
+      execArgv: [],
+    })
     const exited = once(child, 'exit')
     children.push({ child, exited })
     const response = async () => {
@@ -101,10 +107,12 @@ function measureBlocks(folder, count) {
 
 /** Returns the mean CPU usage of three members that share an idle ring, in percent of a core. */
 function measureIdle(folder, slots, seconds) {
-  return withMembers(folder, async (start) => {
+  const dir = mkdtempSync(join(tmpdir(), 'gyre-voters-'))
+  const measuring = withMembers(folder, async (start) => {
     const members = []
     for (const id of VOTERS) {
-      members.push(await start({ id, seeds: members.map(({ endpoint }) => endpoint) }))
+      const seeds = members.map(({ endpoint }) => endpoint)
+      members.push(await start({ id, seeds, snapshot: join(dir, id) }))
     }
     await callAll(members, 'open', { slots, mode: 'majority', voters: VOTERS })
     await callAll(members, 'settle', members.length)
@@ -115,6 +123,7 @@ function measureIdle(folder, slots, seconds) {
     const used = after.reduce((sum, cpu, i) => sum + cpu - before[i], 0)
     return (100 * used) / members.length / seconds
   })
+  return measuring.finally(() => rmSync(dir, { recursive: true }))
 }
 
 /** Returns the median time from the call of `joinCluster` until a lone member owns all slots. */

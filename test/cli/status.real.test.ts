@@ -19,7 +19,10 @@ import { FakeTerminal } from './terminal.js'
 t.test(
   'gyre status prints members, rings and problems, and exits with 1 on urgent problems',
   async (t) => {
-    const all = await cluster(t, 3)
+    const all = await cluster(t, 2)
+    const snapshot = `${t.testdir()}/m2.json`
+    all.push(await join(t, { id: 'm2', seeds: [all[0].self.endpoint], snapshot }))
+    await until(() => all.every(({ members }) => members.length === 3))
     await Promise.all(all.map((one) => one.ring('jobs', { slots: 16 }).settled()))
     const ask = async (...args: string[]): Promise<{ code: number; out: string; err: string }> => {
       const terminal = new FakeTerminal()

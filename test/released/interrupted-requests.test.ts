@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 // @ts-expect-error -- The benchmarks have no type declarations.
 import { loadBuild } from '../../bench/entities/build.js'
+import { directory } from '../cluster/rings/voting-nodes.js'
 import { until } from '../support/until.js'
 import { built, nameOf, PREVIOUS_RELEASE } from './releases.js'
 
@@ -19,11 +20,11 @@ for (const [role, ownerBuild, callerBuild] of [
   t.test(
     `only an idempotent request is retried after an interruption if the ${role} runs ${nameOf(PREVIOUS_RELEASE)}`,
     async (t) => {
-      const seeds = []
+      const [seeds, dir] = [[], directory(t)]
       const join = async (id, folder) => {
         const { joinCluster } = await loadBuild(folder, ['.'])
         const options = { id, roles: [id], keys: KEYS, bind: '127.0.0.1:0', seeds: [...seeds] }
-        const cluster = await joinCluster(options)
+        const cluster = await joinCluster({ ...options, snapshot: `${dir}/${id}.json` })
         t.teardown(() => cluster.close())
         seeds.push(cluster.self.endpoint)
         return {

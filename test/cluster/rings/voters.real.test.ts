@@ -1,4 +1,5 @@
 import t from 'tap'
+import { joinCluster } from '../../../lib/index.js'
 import { directory, recordReleases, votingNode as node } from './voting-nodes.js'
 import { until } from '../../support/until.js'
 
@@ -68,8 +69,20 @@ t.test('no slot loses its owner when all voters are replaced at once', async (t)
   t.same(lost, [])
 })
 
+t.test('a voter without a snapshot is refused, unlike another member', async (t) => {
+  const cluster = await joinCluster({ id: 'a' })
+  t.teardown(() => cluster.close())
+  const open = (voters) => cluster.ring('jobs', { mode: 'majority', voters })
+  t.throws(() => open(['a', 'b', 'c']), {
+    code: 'BAD_OPTION',
+    message: /voter "a".*snapshot option/,
+  })
+  t.same(open(['b', 'c', 'd']).voters, ['b', 'c', 'd'])
+})
+
 t.test('an invalid or impossible voter change fails with the reason', async (t) => {
-  const a = await node(t, 'a', ['a'])
+  const a = await node(t, 'a', ['a'], { dir: directory(t) })
+  await node(t, 'b', ['a'], { seed: a })
   await a.ring.settled()
   await t.rejects(a.ring.changeVoters([]), {
     code: 'BAD_OPTION',
@@ -81,7 +94,7 @@ t.test('an invalid or impossible voter change fails with the reason', async (t) 
   await t.rejects(a.ring.changeVoters(['b'], { timeoutMs: 3_000 }), {
     code: 'DEADLINE',
     message:
-      /after 3000 ms waiting for the voters to agree on the new list; set the snapshot option on these voters: a$/,
+      /after 3000 ms waiting for the voters to agree on the new list; set the snapshot option on these voters: b$/,
   })
   t.same(a.ring.voters, ['a'])
   const kept = await node(t, 'k', ['k'], { dir: directory(t) })
