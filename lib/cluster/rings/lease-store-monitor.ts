@@ -110,7 +110,7 @@ export class LeaseStoreMonitor implements LeaseRequestMonitor {
     const { ring, ringInstance, holdsState } = this.deps
     const silentMs = this.withdrawal.silentTicks * STORE_TICK_MS
     // Late grants of a slow store can keep the leases valid.
-    const hasExpired = silentMs >= ringInstance().settings.takeAfterMs && !ring.owned.length
+    const hasExpired = silentMs >= ringInstance().settings.takeAfterMs && ring.ownedCount === 0
     return hasExpired && !holdsState()
   }
 

@@ -27,7 +27,7 @@ export type WithdrawalReason = 'user' | 'entity-store' | 'lease-store'
 export interface WithdrawableRing {
   readonly name: string
   readonly peers: RingPeers
-  readonly owned: readonly number[]
+  readonly ownedCount: number
   loads(): Map<string, number>
   setWithdrawnFor(reason: WithdrawalReason, isWithdrawn: boolean): boolean
 }
@@ -143,7 +143,7 @@ export class StoreWithdrawal {
   /** Includes the slots that this member cannot acquire, because the store holds the leases. */
   private hasSlots(): boolean {
     const { ring, blocksSlots } = this.deps
-    return ring.owned.length > 0 || blocksSlots?.() || Boolean(ring.loads().get(ring.peers.self.id))
+    return ring.ownedCount > 0 || blocksSlots?.() || Boolean(ring.loads().get(ring.peers.self.id))
   }
 
   private withdrawIfNeeded(): void {

@@ -20,6 +20,8 @@ export async function withRings(
         ...(typeof options === 'function' ? options(i) : options),
       })
     })
+    // A member that does not use its slots would give them up when a test starts a worker on another member.
+    for (const ring of rings) ring.on('acquire', () => {})
     await Promise.all(rings.map((ring) => ring.settled()))
     await test(world, clusters, rings)
   })

@@ -28,6 +28,7 @@ interface ReadPart extends Pick<
   | 'hanging'
   | 'handsOff'
   | 'hasKeyList'
+  | 'hasWorkers'
   | 'balanceId'
   | 'version'
 > {
@@ -76,7 +77,7 @@ function readPart(part: RingPart): ReadPart {
   const { rules, rulesData, next, nextData, voters, since, leaving, hanging, balanceId } = part
   const nextKey = next === '' ? undefined : readRules(nextData).key
   const sent = readRules(rulesData)
-  const { handsOff, hasKeyList, version } = part
+  const { handsOff, hasKeyList, hasWorkers, version } = part
   return {
     rules,
     voters,
@@ -85,6 +86,7 @@ function readPart(part: RingPart): ReadPart {
     hanging,
     handsOff,
     hasKeyList,
+    hasWorkers,
     balanceId,
     version,
     sent,

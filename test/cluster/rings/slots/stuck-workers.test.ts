@@ -11,7 +11,8 @@ for (const slots of [1, 32]) {
         const clusters = await world.joinAll()
         const rings = clusters.map((one) => one.ring('jobs', { slots, drainMs: 1_000 }))
         await Promise.all(rings.map((ring) => ring.settled()))
-        const at = rings.findIndex(({ owned }) => owned.length > 0)
+        // Reading `owned` is a use of the slots, so the member without a worker also takes slots.
+        const at = rings.map(({ owned }) => owned.length > 0).indexOf(true)
         const [cluster, ring, owned] = [clusters[at], rings[at], [...rings[at].owned]]
         const faults: GyreError[] = []
         cluster.on('fault', (error) => void faults.push(error))

@@ -89,3 +89,69 @@ t.test('a member that can own no slots needs no list', (t) =>
     t.ok(clusters[1].readiness().ready)
   }),
 )
+
+const work = (ring) => ring.each(({ signal }) => once(signal, 'abort'))
+const sharesOf = (cluster) => cluster.ring('jobs').loads()
+
+for (const [mode, options] of Object.entries(MODES)) {
+  for (const order of [
+    [0, 1, 2],
+    [2, 0, 1],
+  ]) {
+    t.test(`a producer takes no slots from the workers (${mode}, order ${order})`, (t) =>
+      withFeeds(async (world, clusters) => {
+        const rings = []
+        for (const index of order) {
+          rings[index] = clusters[index].ring('jobs', { slots: 16, ...options })
+          if (index < 2) work(rings[index])
+          await world.sleep(5_000)
+        }
+        rings[2].slotOf('ann')
+        await world.sleep(10_000)
+        t.equal(rings[0].owned.length + rings[1].owned.length, 16)
+        t.match(clusters[2].status(), { idle: [{ reason: 'no-worker' }], troubles: { length: 0 } })
+        t.ok(clusters[2].readiness().ready)
+        await rings[2].settled()
+      }),
+    )
+  }
+}
+
+const USES = {
+  each: work,
+  owns: (ring) => ring.owns('ann'),
+  owned: (ring) => ring.owned,
+  run: (ring) => ring.run('ann', () => {}).catch(() => {}),
+  runSlot: (ring) => ring.runSlot(0, () => {}).catch(() => {}),
+  handle: (ring) => ring.route('echo').handle(() => 1),
+  finalize: (ring) => ring.finalize(() => {}),
+  'a listener of acquire': (ring) => ring.on('acquire', () => {}),
+}
+for (const [name, use] of Object.entries(USES)) {
+  t.test(`a member receives its share of the slots once it uses ${name}`, (t) =>
+    withFeeds(async (world, clusters) => {
+      work(clusters[0].ring('jobs', { slots: 16 }))
+      await world.sleep(10_000)
+      const late = clusters[1].ring('jobs', { slots: 16 })
+      use(clusters[2].ring('jobs', { slots: 16 }))
+      t.same(clusters[2].status().idle ?? [], [], 'an immediate use causes no withdrawal')
+      await world.sleep(10_000)
+      t.notOk(sharesOf(clusters[0]).get('node-1'))
+      use(late)
+      await world.sleep(5_000)
+      t.ok(clusters.every(({ id }) => sharesOf(clusters[0]).get(id) > 0))
+    }),
+  )
+}
+
+t.test('members that use no slot share the ring while no member has a worker', (t) =>
+  withFeeds(async (world, clusters) => {
+    const rings = clusters.map((cluster) => cluster.ring('jobs', { slots: 16 }))
+    work(rings[0])
+    await world.sleep(10_000)
+    t.equal(sharesOf(clusters[1]).get('node-0'), 16)
+    await clusters[0].leave()
+    await world.sleep(10_000)
+    t.ok(clusters.slice(1).every(({ id }) => sharesOf(clusters[1]).get(id) > 0))
+  }),
+)
