@@ -91,7 +91,7 @@ t.test('a member with empty discovery waits, and later yields to an earlier owne
     const find = async () => ({ endpoints, failures: [] })
     const second = await world.join(1, { seeds: [{ find }] })
     const later = world.node(1).run(() => second.ring('carts', { slots: 16 }))
-    await world.sleep(4_000)
+    await world.sleep(29_000)
     t.same(owned(later), [])
     await world.sleep(2_000)
     t.equal(owned(later).length, 16)
