@@ -61,7 +61,10 @@ function withReporters(
   self: string,
 ): Trouble {
   const ids = [...new Set(reporters)].toSorted(compare)
-  if (ids.includes(self) && (ids.length === 1 || trouble.members.length > 0)) return trouble
+  // A schedule belongs to no member, so a name would blame the host that happens to know first.
+  if (trouble.code.startsWith('SCHEDULES_') || ids.every((id) => id === self)) return trouble
+  if (ids.includes(self) && trouble.members.length > 0)
+    return { ...trouble, details: `Reported by ${ids.join(', ')}.` }
   const list = parts.length > 0 ? describeParts(parts) : ids.join(', ')
   const isLong = ids.length > MAX_NAMES
   const short = parts.length > 0 ? list : `reported by ${list}`

@@ -69,7 +69,9 @@ export function TypeTasks({ type, hasRules, failures, everyMs, link }: TypeTasks
   const failed = listing?.failed
   const ageMs = listing ? Date.now() - listing.at : 0
   const isDue =
-    ageMs >= MIN_LIST_AGE_MS && (failed instanceof Error || listing?.failures !== failures)
+    !document.hidden &&
+    ageMs >= MIN_LIST_AGE_MS &&
+    (failed instanceof Error || listing?.failures !== failures)
   useEffect(() => {
     if (isDue) setListed((current) => ({ ...current }))
   }, [isDue])

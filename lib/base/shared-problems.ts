@@ -34,7 +34,7 @@ export function sharedProblems<T extends Problem>(
   const reports = all.flatMap(({ id, troubles }) => troubles.map((trouble) => ({ id, trouble })))
   const groups = Map.groupBy(reports, ({ trouble }) => {
     const { code, ring, members, message } = trouble
-    return JSON.stringify([code, ring, members, subjectOf(trouble) ?? message])
+    return JSON.stringify([code, ring, members.toSorted(), subjectOf(trouble) ?? message])
   })
   return [...groups.values()].map((group) => {
     const trouble = {

@@ -93,3 +93,17 @@ t.test("the counts of the members' own workers and slots are added up", async (t
     '6 slots wait: b (3 on m1, 3 on m2); fix',
   ])
 })
+
+t.test('a problem is listed once, in whichever order the reports name its members', async (t) => {
+  const all = ['ab', 'ba'].map((ids) => {
+    const trouble = {
+      code: 'OVERLOADED',
+      message: 'busy',
+      help: 'wait',
+      members: [...ids],
+      sinceMs: 0,
+    }
+    return { id: ids[0], troubles: [trouble] as unknown as StatusSummary['troubles'] }
+  })
+  t.same(problemLines(all), ['busy; wait'])
+})

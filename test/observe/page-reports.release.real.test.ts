@@ -87,7 +87,10 @@ t.test('schedules', { skip }, async (t) => {
     report = () => Promise.reject(new Error('the bank is down'))
     hosts[0].setTraits({ weight: 0 })
     await row('report').locator('.bad').getByText('failing').waitFor()
-    await page.locator('.headline').getByText('the schedule "report" keeps failing').waitFor()
+    await page
+      .locator('.headline')
+      .getByText(/^the schedule "report" keeps failing$/)
+      .waitFor()
     t.match(await gyre('status --all'), /schedule report: failing \(\d+ attempts\)/)
     await saveScreenshot(page.locator('body'), 'schedule-failing-phone')
     await fits(t, page)
