@@ -67,7 +67,7 @@ t.test('a worker waits for readiness, and keeps idle connections as it stops', p
   const file = join(service.dir, 'server.mjs')
   const source = readFileSync(file, 'utf8')
   writeFileSync(file, source.replace('createServer(', '$&{ keepAliveTimeout: 50_000 }, '))
-  const worker = fork(file, { execArgv: [], env: { TMPDIR: service.dir } })
+  const worker = fork(file, { cwd: service.dir, execArgv: [], env: { TMPDIR: service.dir } })
   const exited = once(worker, 'exit')
   t.teardown(async () => {
     worker.kill('SIGKILL')
