@@ -37,6 +37,18 @@ const REMEMBERED = {
   help: 'cancel that work, check what the nested calls of the failed method have changed, and repeat the rest with a new callId',
 }
 
+/** Replaces them for a queue, whose jobs have no last retry, and whose tasks cannot be removed. */
+const OF_QUEUE: Readonly<Record<string, Pick<Report, 'effect' | 'help'> | undefined>> = {
+  run: {
+    effect: 'the later jobs of those keys wait until each job succeeds or is set aside',
+    help: 'fix the cause, or set the jobs aside with gyre tasks cancel',
+  },
+  kept: {
+    effect: 'jobs of the queue were set aside, and their work has not been done',
+    help: 'fix the cause, then replay the jobs with gyre tasks retry, or discard them through the stub',
+  },
+}
+
 /** How one kind of failure is reported. Anyone can read the texts, so they contain no key or error. */
 interface Report extends Omit<AdapterProblem, 'message' | 'urgent'> {
   /** The gauge that counts the affected entities. */
@@ -248,7 +260,8 @@ export class EntityStatus {
         .filter((one) => this.isPersistent(one, now))
       const sinceMs = Math.round(Math.max(0, ...all.map(({ since }) => now - since)))
       const isHeld = all.some((one) => one.isHeld)
-      const obstacle = isHeld ? HELD : all.some((one) => one.isRemembered) ? REMEMBERED : undefined
+      const usual = host.definition.queue && OF_QUEUE[kind]
+      const obstacle = isHeld ? HELD : all.some((one) => one.isRemembered) ? REMEMBERED : usual
       return { report, count: all.length, sinceMs, runners: runnersOf(all), obstacle }
     })
   }
@@ -270,7 +283,7 @@ export class EntityStatus {
     if (report === REPORTS.migration || report === REPORTS.kept)
       return { ...problem, urgent: false }
     if (report !== REPORTS.run) return { ...problem, urgent: true }
-    problem.help = `${help}; ${this.findFailedTasks}`
+    if (!host.definition.queue) problem.help = `${help}; ${this.findFailedTasks}`
     const urgent = host.work.tasks.streaks.isUrgent(host.now())
     const named = { ...problem, members: runners, namesMembers: true, urgent }
     return urgent || obstacle ? named : { ...named, effect: FEW_FAILURES_EFFECT }
