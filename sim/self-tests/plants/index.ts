@@ -11,6 +11,7 @@ import { OPEN_TURN_PLANTS } from './open-turn-plants.js'
 import { PLACEMENT_PLANTS } from './placement-plants.js'
 import { PROBE_PLANTS } from './probe-plants.js'
 import { PROCEDURE_PLANTS } from './procedure-plants.js'
+import { QUEUE_PLANTS } from './queue-plants.js'
 import { REPLICATION_PLANTS } from './replication-plants.js'
 import { RING_PLANTS } from './ring-plants.js'
 import { RUNNER_PLANTS } from './runner-plants.js'
@@ -49,6 +50,7 @@ export const ALL_PLANTS: readonly Plant[] = [
   ...WATCHER_PLANTS,
   ...RUNNER_PLANTS,
   ...FAIRNESS_PLANTS,
+  ...QUEUE_PLANTS,
 ]
 
 /**

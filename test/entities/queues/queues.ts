@@ -16,7 +16,7 @@ export async function openQueue(members: Members, handler: Handler, options?: Qu
   return all
 }
 
-function reportsOf({ clusters, world }: Members) {
+export function reportsOf({ clusters, world }: Members) {
   const running = clusters.filter((_, index) => world.node(index).up)
   return running.flatMap((one) => one.status().adapters).filter(({ name }) => name === 'jobs')
 }

@@ -1,0 +1,36 @@
+import { EntityLane, Lookahead } from '../../../lib/entities/testing.js'
+import { type Plant, replace } from './plant.js'
+
+const finds = ['entities-queues']
+
+/** Bugs that break the order of a queue. */
+export const QUEUE_PLANTS: readonly Plant[] = [
+  {
+    name: 'starts-jobs-early',
+    says: 'a job starts while the commit that ends its predecessor is still in flight',
+    finds,
+    plant: () => {
+      return replace(EntityLane, 'commit', (commit) => {
+        return function () {
+          const [host, record] = [this['host'], this['record']]
+          const hasPredecessor = (record?.logs?.waiting?.start ?? 0) > 0
+          const work = { tasks: record?.tasks, logs: record?.logs }
+          commit.call(this)
+          if (hasPredecessor) host.work.confirmed(this.entity.key, work)
+        }
+      })
+    },
+  },
+  {
+    name: 'trusts-old-lookahead',
+    says: 'an owner starts the jobs that it has read ahead, although the key has advanced without them',
+    finds,
+    plant: () => {
+      return replace(Lookahead, 'take', (take) => {
+        return function (key, taskId) {
+          return take.call(this, key, this['keys'].get(key)?.taskId ?? taskId)
+        }
+      })
+    },
+  },
+]
