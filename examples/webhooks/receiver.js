@@ -16,7 +16,7 @@ export async function startReceiver() {
     await sleep(200)
     const status = /^[45]\d\d$/.test(body) && !throttled.delete(id) ? Number(body) : 200
     if (status === 429) throttled.add(id)
-    console.log(JSON.stringify({ received: id, status }))
+    console.log(JSON.stringify({ received: id, path: request.url, body, status }))
     response.writeHead(status, status === 429 ? { 'retry-after': '5' } : {}).end()
   })
   await once(server.listen(0, '127.0.0.1').unref(), 'listening')

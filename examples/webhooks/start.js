@@ -1,23 +1,30 @@
-// A service that delivers the webhooks of several tenants. This command starts three workers, two web
+// A service that delivers the events of each tenant to its endpoints, in order. This command starts three
 // processes on consecutive ports, and a receiver that prints what it gets:
 //
 //     node examples/webhooks/start.js --port 8081
 //
-// Submit a webhook twice, then one that the receiver delays with Retry-After, and one that it rejects:
+// Register an endpoint. Then publish an event twice, one that the receiver delays with Retry-After, and
+// one that it rejects:
 //
-//     curl localhost:8081/acme/webhooks -H "Idempotency-Key: a" -d "{}"
-//     curl localhost:8082/acme/webhooks -H "Idempotency-Key: a" -d "{}"
-//     curl localhost:8081/acme/webhooks -H "Idempotency-Key: b" -d 429
-//     curl localhost:8081/acme/webhooks -H "Idempotency-Key: c" -d 410
-//     curl localhost:8081/acme/webhooks/b
-//     curl localhost:8081/acme/failures
+//     curl -X PUT localhost:8081/acme/endpoints/shop -d /shop
+//     curl localhost:8081/acme/events -H "Idempotency-Key: a" -d "{}"
+//     curl localhost:8082/acme/events -H "Idempotency-Key: a" -d "{}"
+//     curl localhost:8083/acme/events -H "Idempotency-Key: b" -d 429
+//     curl localhost:8081/acme/events -H "Idempotency-Key: c" -d 410
+//     curl localhost:8081/acme/endpoints/shop
 //
-// Run `kill PID` or `kill -9 PID` on any of the five processes, and this program starts it again. A
-// graceful stop repeats no attempt. A crash, a partition or a lost response can repeat an attempt, which
-// a receiver recognises by the header `webhook-id`.
+// List the rejected events, replay one, and order a daily digest at 07:00 in the tenant's time zone:
 //
-// The deliveries are kept in memory unless you pass `--database postgres://localhost/test`. To deliver
-// to a server of your own, pass `--receiver URL`.
+//     curl localhost:8081/acme/endpoints/shop/failures
+//     curl -X POST localhost:8081/acme/endpoints/shop/failures/POSITION
+//     curl -X PUT localhost:8081/acme/digest -d Europe/Berlin
+//
+// Run `kill PID` or `kill -9 PID` on one of the processes, and this program starts it again. Before you stop
+// the next process, wait until /ready succeeds. A crash, a partition or a lost response can repeat an attempt,
+// which a receiver recognises by the header `webhook-id`.
+//
+// The events are kept in memory unless you pass `--database postgres://localhost/test`. To deliver to a
+// server of your own, pass `--receiver URL`. `--digest "*/10 * * * * *"` sends a digest every ten seconds.
 import { parseArgs } from 'node:util'
 import { supervise } from '../supervisor.js'
 import { startReceiver } from './receiver.js'
@@ -25,16 +32,17 @@ import { startReceiver } from './receiver.js'
 const options = {
   port: { type: 'string', default: '8081' },
   database: { type: 'string' },
+  digest: { type: 'string' },
   receiver: { type: 'string' },
 }
-const { port, database, receiver = await startReceiver() } = parseArgs({ options }).values
+const { port, receiver = await startReceiver(), ...others } = parseArgs({ options }).values
 
-function start(file, id, flags) {
-  const seed = `local:webhooks-${port}`
-  supervise(new URL(file, import.meta.url), ['--id', id, '--seed', seed, ...flags])
+for (const n of [1, 2, 3]) {
+  const member = { id: `server-${n}`, seed: `local:webhooks-${port}`, port: Number(port) + n - 1 }
+  const flags = Object.entries({ ...member, receiver, ...others }).flatMap(([name, value]) => [
+    `--${name}`,
+    value,
+  ])
+  supervise(new URL('server.js', import.meta.url), flags)
 }
-
-const workerFlags = ['--receiver', receiver, ...(database ? ['--database', database] : [])]
-for (const n of [1, 2, 3]) start('worker.js', `worker-${n}`, workerFlags)
-for (const n of [1, 2]) start('server.js', `web-${n}`, ['--port', Number(port) + n - 1])
-console.log(JSON.stringify({ submit: `http://127.0.0.1:${port}/acme/webhooks`, receiver }))
+console.log(JSON.stringify({ service: `http://127.0.0.1:${port}/`, receiver }))

@@ -23,7 +23,7 @@ class Order extends Entity {
   setDefaultCurrency(currency: string): void {
     this.state.currency ??= currency
   }
-  add({ body }: { body: string }): void {
+  add(body: string): void {
     if (body === 'bad') throw new Error('the job is invalid')
     this.state = { tenant: this.key, body }
   }

@@ -51,6 +51,7 @@ const READERS: Readonly<Record<string, unknown>> = {
   processNextJob: (_slot: number, signal: AbortSignal) => untilAborted(signal),
   refreshRates: nothing,
   save: nothing,
+  sendMail: nothing,
   show: nothing,
   store: memoryStore(),
   work: nothing,

@@ -90,8 +90,8 @@ t.test('every code block runs on four simulated members', async (t) => {
     if (where.includes('/web.md')) continue
     // test/package/next.release.real.test.ts runs this file in Next.js.
     if (where.includes('/installation.md')) continue
-    // test/docs/job-recipes.slow.test.ts runs the files of this page together.
-    if (where.includes('/job-recipes.md')) continue
+    // test/docs/queues.slow.test.ts runs the files for webhooks together.
+    if (where.includes('/queues.md') && block.code.includes('post(')) continue
     // test/docs/entity-queries.real.test.ts runs the recipes of this page on PostgreSQL.
     if (where.includes('/entity-queries.md')) continue
     // test/docs/simulator-guide.slow.test.ts runs the files of these pages together.

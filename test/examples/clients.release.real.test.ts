@@ -36,7 +36,7 @@ const SERVERS: Readonly<Record<string, ServerExample>> = {
   'jobs-postgres/worker.js': { path: '/jobs', args: databaseArguments, skip: noPostgres },
   'presence/server.js': { path: '/', socketPath: '/?name=ann' },
   'prices/server.js': { path: '/price?thing=tea' },
-  'webhooks/server.js': { path: '/acme/failures', args: webhookArguments },
+  'webhooks/server.js': { path: '/acme/endpoints/shop', args: webhookArguments },
 }
 
 const MALFORMED_TARGETS = ['/%', '/a/%ff/%00?%=%', '//[', 'http://[', '*', `/${'a'.repeat(9_000)}`]
@@ -65,7 +65,8 @@ async function workerArguments(t: Test): Promise<string[]> {
 
 async function webhookArguments(t: Test): Promise<string[]> {
   const { url } = await startReceiver(t)
-  return ['--seed', (await start(t, 'webhooks/worker.js', ['--receiver', url])).ready.endpoint]
+  const { ready } = await start(t, 'webhooks/server.js', ['--receiver', url])
+  return ['--receiver', url, '--seed', ready.endpoint]
 }
 
 async function start(t: Test, file: string, args: readonly string[] = []): Promise<ExampleProcess> {

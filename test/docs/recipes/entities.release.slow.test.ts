@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { createServer } from 'node:http'
+import { text } from 'node:stream/consumers'
 import t from 'tap'
 import { WebSocket } from 'ws'
 import { ALL, assertUnique, eventually, NODES } from '../../sim/services/service-run.js'
@@ -12,7 +13,7 @@ import { assertOnce, call, insist, type Recipe } from './recipe-run.js'
 // Several recipes share each service, because starting the processes is a large part of a run's cost.
 
 /** Registers the printed types on PostgreSQL, and collects them in `types`. Small rings simulate faster. */
-const ENTITIES = `import { entities as register } from 'gyre/entities'
+const ENTITIES = `import { entities as register, queue as registerQueue } from 'gyre/entities'
   import { postgresStore } from 'gyre/postgres'
   import { openPool } from './member.js'
   export { Entity, EntityLog, EntityTask } from 'gyre/entities'
@@ -20,6 +21,9 @@ const ENTITIES = `import { entities as register } from 'gyre/entities'
   export const store = postgresStore({ pool })
   export function entities(cluster, name, type, options) {
     return (types[name] = register(cluster, name, type, { store, ...options, ring: { slots: 8, ...options?.ring } }))
+  }
+  export function queue(cluster, name, handler, options) {
+    return (types[name] = registerQueue(cluster, name, handler, { ...options, ring: { slots: 8, ...options.ring } }))
   }`
 
 function moduleOf(guide: string, mark: string): string {
@@ -111,62 +115,53 @@ const state: Recipe = {
 const queues: Recipe = {
   ...serviceOf(
     {
-      'post.js': moduleOf('job-recipes', 'function post'),
-      'delivery.js': moduleOf('job-recipes', 'class Delivery'),
-      'deliveries.js': moduleOf('job-recipes', "'deliveries'"),
-      'queue.js': moduleOf('job-recipes', 'class Queue'),
+      'post.js': moduleOf('queues', 'function post'),
+      'deliveries.js': moduleOf('queues', "'deliveries'"),
       'outbox.js': moduleOf('entity-queries', 'relayOutbox'),
     },
-    `import { Queue } from './queue.js'
-    import { relayOutbox } from './outbox.js'
-    const env = { receiver: 'http://hooks.test/', failures: types.failures }
-    const queues = entities(cluster, 'queues', Queue, { env })
-    relayOutbox(cluster, pool, queues)
-    serve({
-      delivery: (n) => types.deliveries.get('delivery/' + n).submit('{}'),
-      ordered: (n) => queues.get('ordered', { callId: n }).add({ id: 'ordered/' + n, body: '{}' }),
-      position: () => queues.get('acme').add({ id: 'last', body: '{}' }),
-    })`,
+    `import { relayOutbox } from './outbox.js'
+    relayOutbox(cluster, pool, types.deliveries)
+    serve({ ordered: (n) => types.deliveries.get('ordered', { callId: n }).add('ordered/' + n) })`,
   ),
   async clients(world, sql) {
     await sql(sqlWith('create table job_outbox'))
-    const [accepted, ordered, received] = [[], [], new Set<string>()]
-    let queued = 0
-    createServer(({ headers }, response) => {
-      received.add(headers['webhook-id'])
+    /** The body of each job that has arrived, by its id. */
+    const received = new Map<string, string>()
+    const [accepted, predecessors] = [[], new Map<string, string[]>()]
+    createServer(async (request, response) => {
+      const body = await text(request).catch(() => undefined)
+      if (body !== undefined) received.set(request.headers['webhook-id'], body)
       setTimeout(() => response.end(), 200)
     }).listen(80, 'hooks.test')
     return {
       async act(n) {
-        const kind = ['delivery', 'ordered', 'outbox'][n % 3]
-        if (kind === 'outbox') {
-          queued++
-          const [{ id }] = await sql(
-            "insert into job_outbox (tenant, body) values ('acme', '{}') returning id",
-          )
-          return accepted.push(id) > 0
+        if (n % 2 === 1) {
+          await sql(`insert into job_outbox (tenant, body) values ('acme', 'outbox/${n}')`)
+          return accepted.push(`outbox/${n}`) > 0
         }
+        predecessors.set(
+          `ordered/${n}`,
+          accepted.filter((body) => body.startsWith('ordered')),
+        )
         // Every request is repeated, as after a lost response.
-        const first = await call(n, `${kind}/${n}`)
-        const position = await insist(world, n + 1, `${kind}/${n}`)
-        accepted.push(`${kind}/${n}`)
-        if (kind === 'ordered') ordered[position] = `${kind}/${n}`
+        const first = await call(n, `ordered/${n}`)
+        await insist(world, n + 1, `ordered/${n}`)
+        accepted.push(`ordered/${n}`)
         return first !== undefined
       },
       async verify() {
         const isPending = async () => {
-          return (
-            accepted.some((id) => !received.has(id)) || (await sql('table job_outbox')).length > 0
-          )
+          return received.size < accepted.length || (await sql('table job_outbox')).length > 0
         }
-        // The outbox retries after a minute, and a task can then wait for another 75 s.
+        // The outbox retries after a minute, and a job can then wait for another 75 s.
         while ((await isPending()) && world.now < 240_000) await world.sleep(1_000)
-        assertOnce([...received], accepted, 'the receiver')
-        assert.deepEqual(
-          [...received].filter((id) => id.startsWith('ordered')),
-          ordered,
-        )
-        assert.equal(await call(0, 'position'), queued, 'a job was queued twice')
+        await world.sleep(3_000)
+        const bodies = [...received.values()]
+        assertOnce(bodies, accepted, 'the receiver')
+        for (const [body, earlier] of predecessors) {
+          const isInOrder = earlier.every((one) => bodies.indexOf(one) < bodies.indexOf(body))
+          assert.ok(isInOrder, `${body} has overtaken an earlier job`)
+        }
       },
     }
   },

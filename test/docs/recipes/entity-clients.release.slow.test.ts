@@ -43,7 +43,6 @@ const files = {
     }
     ${printed('docs/guides/tasks.md', 'class Writer')}
     export { Writer }`,
-  'quota.js': printed('docs/guides/job-recipes.md', 'class Quota'),
   'change.js': printed('docs/guides/entity-queries.md', 'changeAll'),
   'auction.js': printed(WEB, 'class Auction'),
   'events.js': printed(WEB, 'function streamEvents'),
@@ -53,7 +52,6 @@ const files = {
     import { changeAll } from './change.js'
     import { Entity, entities, types } from './entities.js'
     import { cluster, serve } from './member.js'
-    import { Quota } from './quota.js'
     import { server } from './room.js'
     import { Writer } from './writer.js'
     const auctions = entities(cluster, 'auctions', class extends Auction {
@@ -63,9 +61,6 @@ const files = {
     })
     const writers = entities(cluster, 'writers', class extends Writer {
       start() { this.reply.start() }
-    })
-    const quotas = entities(cluster, 'quotas', class extends Quota {
-      state = { pending: Array.from({ length: 990 }, (_, id) => [id, Date.now()]) }
     })
     const orders = entities(cluster, 'orders', class extends Entity {
       state = { loops: [] }
@@ -79,7 +74,6 @@ const files = {
       bid: (price) => auctions.get('vase').bid(Number(price)).catch((error) => {
         if (error.code !== 'BID_TOO_LOW') throw error
       }),
-      reserve: (id) => quotas.get('acme').reserve(id).then(() => 'reserved', ({ code }) => code),
       create: (key) => orders.get(key).visit('created'),
       change: (loop) => changeAll({
         keys: () => orders.keys(),
@@ -190,27 +184,6 @@ function writer(world): Clients {
   }
 }
 
-function quota(world): Clients {
-  const reserved = []
-  return {
-    async act(n) {
-      // Every id is submitted twice, as after a lost response.
-      const id = `job-${Math.floor(n / 2)}`
-      const result = await call(n, `reserve/${id}`)
-      return result === 'reserved' ? reserved.push(id) > 0 : result === 'BACKLOG_FULL'
-    },
-    async verify() {
-      const { pending } = await stateOf(world, 'quotas/acme')
-      assertOnce(
-        pending.map(([id]) => id),
-        reserved,
-        'the quota',
-      )
-      assert.ok(pending.length <= 1_000, 'the backlog exceeds the quota')
-    },
-  }
-}
-
 async function changes(world): Promise<Clients> {
   for (const key of ORDERS) await insist(world, 0, `create/${key}`)
   const finished = []
@@ -228,7 +201,7 @@ async function changes(world): Promise<Clients> {
   }
 }
 
-testRecipe(t, 'rooms, event streams, stopped tasks, quotas and loops omit nothing', 'entities', {
+testRecipe(t, 'rooms, event streams, stopped tasks and loops omit nothing', 'entities', {
   files,
   command(node) {
     stores[`node-${node.index}`] = node.store.entities
@@ -237,13 +210,7 @@ testRecipe(t, 'rooms, event streams, stopped tasks, quotas and loops omit nothin
   intervalMs: 1_500,
   options: { durationMs: 40_000 },
   async clients(world) {
-    const all = [
-      await changes(world),
-      room(world),
-      eventStreams(world),
-      writer(world),
-      quota(world),
-    ]
+    const all = [await changes(world), room(world), eventStreams(world), writer(world)]
     return {
       act: async (n) => (await Promise.all(all.map((one) => one.act(n)))).every(Boolean),
       verify: () => Promise.all(all.map((one) => one.verify())),

@@ -1,6 +1,7 @@
 // The services that are judged by their HTTP responses or their output. See service-run.js.
 import assert from 'node:assert/strict'
 import { createServer } from 'node:http'
+import { text as readText } from 'node:stream/consumers'
 import {
   ALL,
   NODES,
@@ -172,27 +173,40 @@ export const HTTP_SERVICES = {
   },
 
   webhooks: {
-    ...withWorkers('examples/webhooks', '--receiver', 'https://hooks.test/'),
+    isInMemory: true,
+    fileOf: () => [
+      'examples/webhooks/server.js',
+      '--port',
+      '3000',
+      '--receiver',
+      'https://hooks.test/',
+    ],
     intervalMs: 1_500,
     clients(world) {
-      const [accepted, received] = [[], new Set()]
-      createServer(({ headers }, response) => {
-        received.add(headers['webhook-id'])
-        setTimeout(() => response.end(), 500)
+      /** The number that the service has given each accepted event, by its body. */
+      const accepted = new Map()
+      const received = new Set()
+      let isRegistered = false
+      createServer(async (incoming, response) => {
+        received.add(await readText(incoming).catch(() => undefined))
+        setTimeout(() => response.end(), 200)
       }).listen(443, 'hooks.test')
       return {
         async act(n) {
-          const init = { ...POST, body: '{}', headers: { 'idempotency-key': `${n}` } }
-          const { ok } = await request(world, 0, '/acme/webhooks', init)
-          return ok && accepted.push(n)
+          const put = { method: 'PUT', body: '/shop' }
+          isRegistered ||= (await request(world, n % NODES, '/acme/endpoints/shop', put)).ok
+          const init = { ...POST, body: `${n}`, headers: { 'idempotency-key': `${n}` } }
+          const { ok, text } = await request(world, n % NODES, '/acme/events', init)
+          return ok && accepted.set(`${n}`, JSON.parse(text).event).size > 0
         },
         async verify() {
-          for (const n of accepted) {
-            await eventually(world, async () =>
-              assert.match(await read(world, `/acme/webhooks/${n}`), /"delivered"/),
+          const expected = [...accepted.keys()].sort((a, b) => accepted.get(a) - accepted.get(b))
+          await eventually(world, async () => {
+            assert.deepEqual(
+              [...received].filter((body) => accepted.has(body)),
+              expected,
             )
-            assert.ok(received.has(`acme/${n}`), `webhook ${n} has not arrived`)
-          }
+          })
         },
       }
     },

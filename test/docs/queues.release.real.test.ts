@@ -6,9 +6,9 @@ import t from 'tap'
 import { noPostgres, startPostgres } from '../support/postgres.js'
 import { startReceiver } from '../support/receiver.js'
 import { until } from '../support/until.js'
-import * as jobs from './job-recipes.js'
+import * as jobs from './queues.js'
 
-// Submits jobs with call ids to the queue of docs/guides/job-recipes.md while PostgreSQL is frozen.
+// Submits jobs with call ids to the queue of docs/guides/queues.md while PostgreSQL is frozen.
 
 const OUTAGE_MS = 40_000
 const logger = { debug() {}, info() {}, warn() {}, error() {} }
@@ -16,17 +16,17 @@ const logger = { debug() {}, info() {}, warn() {}, error() {} }
 t.setTimeout(300_000)
 t.test('each job is applied once across an outage of 40 s', { skip: noPostgres }, async (t) => {
   t.setTimeout(300_000)
-  const recipes = await jobs.loadRecipes(t.testdir())
+  const guide = await jobs.loadGuide(t.testdir())
   const database = await startPostgres()
   t.teardown(() => database.stop())
   const receiver = await startReceiver(t)
-  // On a busy machine, a request can time out and still arrive. The recipe then rightly repeats it.
+  // On a busy machine, a request can time out and still arrive. The queue then rightly repeats it.
   const delivered: string[] = []
   const { fetch } = globalThis
   t.teardown(() => void (globalThis.fetch = fetch))
   globalThis.fetch = async (url, options) => {
     const response = await fetch(url, options)
-    delivered.push(new Headers(options?.headers).get('webhook-id')!)
+    delivered.push(String(options?.body))
     return response
   }
 
@@ -41,7 +41,7 @@ t.test('each job is applied once across an outage of 40 s', { skip: noPostgres }
   const starting = [0, 1, 2].map(async () => {
     const timeouts = { connectionTimeoutMillis: 2_000, query_timeout: 5_000 }
     const pool = new pg.Pool({ connectionString: database.url, ...timeouts }).on('error', () => {})
-    const seeds = [`local:job-recipes-${process.pid}`]
+    const seeds = [`local:queues-${process.pid}`]
     const cluster = await joinCluster({ bind: '127.0.0.1:0', seeds, minMembers: 3, logger })
     t.teardown(() => cluster.close().then(() => pool.end()))
     const store = postgresStore({
@@ -50,14 +50,14 @@ t.test('each job is applied once across an outage of 40 s', { skip: noPostgres }
         return pool.query(text, values)
       },
     })
-    return recipes.registerQueues(cluster, store, receiver.url)
+    return guide.register(cluster, store, receiver.url)
   })
-  const [types] = await Promise.all(starting)
-  await Promise.all(Object.values(types).map(({ ring }) => ring.settled()))
+  const [deliveries] = await Promise.all(starting)
+  await deliveries.ring.settled()
 
   isArmed = true
   const repetitions = await Promise.all(
-    jobs.METHODS.map((method) => jobs.submitAll(types, method, () => {})),
+    jobs.METHODS.map((method) => jobs.submitAll(deliveries, method, () => {})),
   )
   await outage
   await until(() => new Set(delivered).size === 2 * jobs.SUBMISSIONS, 180_000)
