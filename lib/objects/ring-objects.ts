@@ -34,7 +34,7 @@ export class RingObjects<T> {
     const evicted = (object: LiveObject<T>): void => this.retire(object, 'idle')
     this.table = new ActivationTable({ clock: ring.peers.clock, idleMs, max, evicted })
     ring.finalizeInternally(({ slot }, { reason }) => this.finalize(slot, reason))
-    if (deps.close !== undefined) ring.addYieldCheck(() => 'slotState')
+    if (deps.close !== undefined) ring.guardState('close')
     ring.on('release', ({ slots }) => {
       for (const object of this.inSlots(slots)) this.hold(object)
     })

@@ -79,7 +79,7 @@ for (const [mode, options] of Object.entries(MODES)) {
 
   t.test(`after a takeover in ${mode} mode, the queued objects are reported as lost`, async (t) => {
     await withRings(3, options, async (world, [cluster], [ring]) => {
-      const pause = (): void => world.stall(0, 30_000)
+      const pause = (): void => world.stall(0, 45_000)
       const { counts, total, losses, lostSlots } = await openAll(cluster, ring, pause, 100)
       await world.until(() => total() === OBJECTS, 60_000)
       await world.sleep(10)

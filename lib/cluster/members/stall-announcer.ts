@@ -22,6 +22,8 @@ interface StallAnnouncerDeps {
   readonly traits: Pick<MetadataPublisher, 'hanging'>
   /** Returns the rings that this member has joined, each with its `hangMs`. */
   readonly waits: () => readonly (readonly [ring: string, hangMs: number])[]
+  /** Changes whenever `waits` may have changed although this member's record has not. */
+  readonly waitsVersion: () => number
 }
 
 /**
@@ -37,6 +39,7 @@ export class StallAnnouncer {
    * prepared.
    */
   private word: Word | undefined
+  private waitsVersion = 0
 
   constructor(deps: StallAnnouncerDeps) {
     this.deps = deps
@@ -49,7 +52,9 @@ export class StallAnnouncer {
   look(): void {
     const { node } = this.deps.driver
     const word = node.table.word(node.self)
-    if (word === this.word) return
+    const waitsVersion = this.deps.waitsVersion()
+    if (word === this.word && waitsVersion === this.waitsVersion) return
+    this.waitsVersion = waitsVersion
     this.word = word
     // A member that is leaving must not be announced as alive again.
     if (node.state !== ALIVE) return this.setStages([])

@@ -11,7 +11,7 @@
 export { LeaseGrantTable } from './leases/lease-grant-table.js'
 export { type Claim } from './model/claim-table.js'
 export type { Conflict, HeldSlot, Reason } from './model/host.js'
-export type { OwnershipHost, RingView, SlotWork } from './model/host.js'
+export type { OwnershipHost, RingView, SlotWork, StateGuard } from './model/host.js'
 export {
   isValidMessage,
   type Ask,

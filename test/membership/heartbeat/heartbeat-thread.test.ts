@@ -182,6 +182,7 @@ t.test(
   async (t) => {
     const { node } = new Rig().start('b')
     const said: { stages: readonly BlockedStage[]; told: (incarnation: number) => void }[] = []
+    let waitsVersion = 0
     const stallRecords = new StallAnnouncer({
       heartbeatThread: { setStages: (stages, told) => void said.push({ stages, told }) },
       driver: { node, loop: { input: (act) => act(0) } },
@@ -194,10 +195,14 @@ t.test(
         ['quick', 100],
         ['patient', 5_000],
       ],
+      waitsVersion: () => waitsVersion,
     })
     stallRecords.look()
     stallRecords.look()
     t.equal(said.length, 1, 'no updates are prepared while nothing changes')
+    waitsVersion++
+    stallRecords.look()
+    t.equal(said.length, 2, 'a new state hook can change the hangMs of its ring')
     const [{ stages, told }] = said
     t.same(
       stages.map(({ afterMs }) => afterMs),
@@ -208,7 +213,7 @@ t.test(
     t.equal(incarnationOf(node.table.word(node.self)), latest + 1)
     node.leave(0)
     stallRecords.look()
-    t.same(said[1].stages, [], 'a leaving member is not announced as alive')
+    t.same(said[2].stages, [], 'a leaving member is not announced as alive')
   },
 )
 

@@ -19,6 +19,7 @@ import {
   type OwnershipHost,
   type RingMessage,
   type SlotWork,
+  type StateGuard,
   type Term,
   type VoterMemory,
   type VotersUpdate,
@@ -132,6 +133,7 @@ export interface OwnershipDriverHost {
   /** Requests leases from the lease store, in `lease` mode. */
   requestLeases(ask: Ask, answer: (grant: Grant) => void): void
   readonly work: SlotWork
+  readonly guard?: StateGuard
   /** Returns the number of a slot's keys that have a running worker. */
   countKeys(slot: number): number
   runsOf(slot: number): SlotRuns | undefined
@@ -225,6 +227,7 @@ export class OwnershipProtocolRunner implements OwnershipHost {
       host: this,
       work: host.work,
       view: this.ringMembers,
+      guard: host.guard,
       id,
       incarnation,
       latestTermMs,

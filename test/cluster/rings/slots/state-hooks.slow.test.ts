@@ -199,7 +199,7 @@ t.test('the state transfer hooks for one slot never overlap', async (t) => {
   const voters = ['node-0', 'node-1', 'node-2']
   await withRings(
     3,
-    { drainMs: 15_000, mode: 'majority', voters },
+    { drainMs: 15_000, hangMs: 3_000, mode: 'majority', voters },
     async (world, clusters, rings) => {
       const [{ owned }] = rings
       const calls: string[] = []
