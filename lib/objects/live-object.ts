@@ -29,7 +29,7 @@ export class LiveObject<T> extends Activation {
   private isOverdue = false
   private readonly deps: LiveObjectDeps<T>
   private readonly ending = new AbortController()
-  private readonly context: ObjectContext
+  readonly context: ObjectContext
   /** The result of the `open` function, without a time limit. Undefined until it is called. */
   private opening: Promise<T> | undefined
   private opened: Promise<T> | undefined

@@ -4,6 +4,7 @@ import { GyreError } from '../base/error.js'
 import { allowWithdrawal } from '../base/upgrade-withdrawal.js'
 import type { ClusterRing, RunOptions, SlotContext } from '../index.js'
 import { ActivationTable } from '../activation/index.js'
+import { AcknowledgementGate } from './acknowledgement-gate.js'
 import { LiveObject, type LiveObjectDeps } from './live-object.js'
 import type { CloseReason } from './object-options.js'
 
@@ -71,6 +72,7 @@ export class RingObjects<T> {
    * the `upgrade` handler of `httpOnRing`, which closes the socket before the key's slot moves.
    * `work` is skipped if the connection closes while the object is being opened. It is also skipped
    * if a handoff starts in that time, and `httpOnRing` then routes the connection to the next owner.
+   * After a pause, the socket's output is held until this member has confirmed that it owns the key.
    *
    * @throws GyreError the same errors as `use`
    */
@@ -90,6 +92,12 @@ export class RingObjects<T> {
         if (isWithdrawn || !socket.writable) return
         const closed = new Promise((done) => socket.once('close', done))
         object.sockets.add(socket)
+        const { clock } = this.ring.peers
+        new AcknowledgementGate(socket, {
+          clock,
+          check: object.context.check,
+          signal: own.signal,
+        }).install()
         try {
           await work(value, own)
           await closed
