@@ -21,7 +21,7 @@ export class Ledger {
 
   /** Checks a member's copy of a counter, and returns its next value. */
   increment(name, value, member, slot) {
-    if (!this.#run.covers(member, slot)) return value
+    if (!this.#run.keepsState(member, slot)) return value
     this.verify(name, value, member)
     this.#forgotten.delete(name)
     this.#counters.set(name, (value ?? 0) + 1)

@@ -22,6 +22,8 @@ export class Run {
   isLoaded = false
   /** Whether the guarantee that a sweep checks applies to a slot on a member. */
   covers = (_member, _slot) => true
+  /** Whether a member must keep the state of a slot. */
+  keepsState = (member, slot) => this.covers(member, slot)
   /** Receives a member and its `fault` event. */
   onFault
   /** The members that may send requests. */

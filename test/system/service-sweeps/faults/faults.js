@@ -25,6 +25,7 @@ export const FAULTS = {
     cutBothWays(run, [victim.index], [run.dice.pick(healthy).index]),
   paused({ world, plan }, victim) {
     world.stall(victim.index, plan.faultMs)
+    victim.hasPaused = true
     return () => {}
   },
   killed: stopWith('kill'),

@@ -68,7 +68,9 @@ export function slotState(run) {
   async function verify() {
     const ownerOf = (slot) => run.members.find(({ ring }) => ring?.owned.includes(slot))
     const isRestored = (slot) => ownerOf(slot)?.local.counters.has(slot)
-    const slots = uses.carry ? range(plan.slots).filter((slot) => run.covers(undefined, slot)) : []
+    const slots = uses.carry
+      ? range(plan.slots).filter((slot) => run.keepsState(undefined, slot))
+      : []
     const describe = () => `slots ${slots.filter((slot) => !isRestored(slot))}`
     await run.eventually(
       'never restored',
