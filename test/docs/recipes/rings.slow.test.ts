@@ -205,7 +205,7 @@ t.test(
   async (t) => {
     const faults = [
       { kind: 'kill', nodes: [2], atMs: 8_000, with: { down: 14_000 } },
-      { kind: 'stall', nodes: [1], atMs: 14_000, forMs: 3_400 },
+      { kind: 'partition', groups: [[0, 2], [1]], atMs: 14_000, forMs: 3_400 },
     ]
     let output
     const clients = (world, sql) => (({ output } = world), carry.clients(world, sql))
