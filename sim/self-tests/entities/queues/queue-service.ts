@@ -14,7 +14,6 @@ import { forbid } from '../../../histories/forbid.js'
 import { others } from '../../../plans/plan.js'
 import type { SimulatedNode } from '../../../simulate/world/simulated-node.js'
 import type { SimulatedWorld } from '../../../simulate/world/simulated-world.js'
-import type { StoreKind } from '../host-events.js'
 import { type Job, JobLedger } from './job-ledger.js'
 
 export const QUEUE_NODES = 3
@@ -25,6 +24,7 @@ const FAILURE_RATE = 0.02
 /** Commits are slow, so that faults hit the time between the end of a job and its confirmation. */
 const MAX_COMMIT_MS = 80
 
+type StoreKind = 'database' | 'memory'
 export type QueueLimits = Pick<QueueOptions, 'maxJobs' | 'maxTasks' | 'taskLimits'>
 
 export interface QueueProcess {
