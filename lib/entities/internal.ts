@@ -12,4 +12,4 @@ export { testLateChanges } from './turns/late-changes.js'
 // A schedule is an entity whose task has the schedule's name, and whose failed runs are kept elsewhere.
 export { clockLeadMs, isTaskPaused } from './entity-type.js'
 export { TASK_NAME } from './tasks/declaration/entity-task.js'
-export { keepFailedTask } from './tasks/declaration/failed-task.js'
+export { continueIds, idsAtOfEndedTask, keepFailedTask } from './tasks/declaration/failed-task.js'

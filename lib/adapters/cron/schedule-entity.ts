@@ -5,7 +5,7 @@ import {
   type TaskContext,
   type TaskOutcome,
 } from '../../entities/index.js'
-import { keepFailedTask } from '../../entities/internal.js'
+import { continueIds, idsAtOfEndedTask, keepFailedTask } from '../../entities/internal.js'
 import { type Timetable, changeTiming, nextDueTime, takeDueTime } from './timetable.js'
 import { type Timing, isSameTiming } from './timing.js'
 
@@ -56,6 +56,8 @@ interface ScheduleState {
   /** Whether the task has been started, and its end has not been recorded. */
   isStarted: boolean
   last?: EndedRun
+  /** For each unfinished run that has failed before, what `continueIds` needs. */
+  idsAt?: Record<number, number>
   /** Present while no host declares the schedule. */
   undeclaredDays?: number
 }
@@ -110,16 +112,21 @@ export class ScheduleEntity extends Entity<ScheduleEnv> {
     return unfinished[0]
   }
 
-  /** Queues a failed run again. */
-  repeat(dueAt: number): void {
-    this.state.unfinished.push(dueAt)
+  /** Queues a failed run again. Release 0.9.0 passes no `idsAt`, and renews no call id. */
+  repeat(dueAt: number, idsAt: number = dueAt): void {
+    const { state } = this
+    // A task that has not begun would take this run without its `idsAt`.
+    if (state.unfinished.length === 0 && this.#task.stop()) state.isStarted = false
+    state.unfinished.push(dueAt)
+    state.idsAt = { ...state.idsAt, [dueAt]: idsAt }
     this.env.changed(this.#name)
     this.#advance()
   }
 
   /** Makes this entity stand for a failed run. */
-  keep(dueAt: number, error: string): void {
+  keep(dueAt: number, error: string, idsAt: number = dueAt): void {
     this.state.unfinished = [dueAt]
+    this.state.idsAt = { [dueAt]: idsAt }
     keepFailedTask(this, this.#name, error, RETRIES + 1)
   }
 
@@ -139,7 +146,7 @@ export class ScheduleEntity extends Entity<ScheduleEnv> {
       const dueAt = this.#finish(status)
       if (dueAt !== undefined) {
         const key = `${this.#name}/${new Date(dueAt).toISOString()}`
-        this.send(this.env.type, key).keep(dueAt, error.message)
+        this.send(this.env.type, key).keep(dueAt, error.message, idsAtOfEndedTask(this))
       }
     } else if (result !== undefined) this.#finish('completed')
     else if (status === 'completed') this.state.isStarted = false
@@ -153,13 +160,15 @@ export class ScheduleEntity extends Entity<ScheduleEnv> {
     const dueAt = this.begin()
     state.isStarted = false
     state.unfinished.shift()
+    if (dueAt !== undefined) delete state.idsAt?.[dueAt]
     if (dueAt !== undefined && dueAt >= (state.last?.dueAt ?? 0))
       state.last = { dueAt, status, endedAt: this.#now }
     return dueAt
   }
 
   #release(isRetried: boolean): void {
-    if (isRetried) this.send(this.env.type, this.#name).repeat(this.state.unfinished[0])
+    const [dueAt] = this.state.unfinished
+    if (isRetried) this.send(this.env.type, this.#name).repeat(dueAt, this.state.idsAt?.[dueAt])
     this.destroy()
   }
 
@@ -172,6 +181,7 @@ export class ScheduleEntity extends Entity<ScheduleEnv> {
     if (!state.isStarted && (state.unfinished.length > 0 || nextAt <= this.#now)) {
       state.isStarted = true
       this.#task.start()
+      continueIds(this, this.#name, state.idsAt?.[state.unfinished[0]])
     }
     if (state.undeclaredDays !== undefined) this.#retire(state.undeclaredDays)
     else this.setAlarm(state.isStarted ? undefined : nextAt + env.clockLeadMs)

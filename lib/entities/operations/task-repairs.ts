@@ -108,7 +108,9 @@ function restart(record: EntityRecord, { name, id }: TaskIdentity, wallMs: numbe
     throw new GyreError('BAD_VALUE', `${problem}; start it through a method`)
   }
   forgetKept(record, name)
-  record.tasks = withTasks(record.tasks, name, [newTask(kept.args, wallMs)])
+  record.tasks = withTasks(record.tasks, name, [
+    { ...newTask(kept.args, wallMs), idsAt: kept.idsAt },
+  ])
   return EDITED.changed
 }
 

@@ -21,10 +21,15 @@ export interface FailedJobsState {
   removed: number[]
 }
 
+/** `idsAt` is what `continueIds` needs when the job is replayed. */
+type StoredFailure<Job> = FailedJob<Job> & { readonly idsAt: number }
+
 /** The jobs of one key that are set aside. Unlike a plain log, it can remove any entry. */
 export class FailedJobs<Job> {
   private readonly state: FailedJobsState
-  private readonly log: EntityLog<[job: Job, id: string, failedAt: number, error: string]>
+  private readonly log: EntityLog<
+    [job: Job, id: string, failedAt: number, error: string, idsAt: number]
+  >
 
   constructor(entity: Entity & { readonly state: FailedJobsState }) {
     this.state = entity.state
@@ -35,13 +40,13 @@ export class FailedJobs<Job> {
     return this.log.length - this.state.removed.length
   }
 
-  add(job: Job, id: string, error: string): void {
+  add(job: Job, id: string, error: string, idsAt: number): void {
     this.state.offset ||= Date.now() * POSITIONS_PER_MS
-    this.log.append([job, id, Date.now(), truncate(error, MAX_ERROR_LENGTH)])
+    this.log.append([job, id, Date.now(), truncate(error, MAX_ERROR_LENGTH), idsAt])
   }
 
   /** Returns the oldest failures from a position on, and an empty list only if there are none. */
-  async read(from: number, limit: number = PAGE.limit): Promise<FailedJob<Job>[]> {
+  async read(from: number, limit: number = PAGE.limit): Promise<StoredFailure<Job>[]> {
     const { offset } = this.state
     const removed = new Set(this.state.removed)
     let first = Math.max(0, from - offset)
@@ -50,8 +55,8 @@ export class FailedJobs<Job> {
       const entries = await this.log.read({ ...PAGE, from: first, limit })
       const left = entries.filter(({ position }) => !removed.has(position))
       if (left.length > 0 || entries.length === 0) {
-        return left.map(({ position, value: [job, id, failedAt, error] }) => {
-          return { position: offset + position, id, job, error, failedAt }
+        return left.map(({ position, value: [job, id, failedAt, error, idsAt] }) => {
+          return { position: offset + position, id, job, error, failedAt, idsAt }
         })
       }
       first = entries[0].position

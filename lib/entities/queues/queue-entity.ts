@@ -5,7 +5,12 @@ import { LogTurn } from '../logs/log-turn.js'
 import { JOB_TASK, type JobArguments, type JobCodec, WAITING_LOG } from '../records/stored-jobs.js'
 import { tasksNamed } from '../records/stored-tasks.js'
 import { EntityTask, type TaskContext, type TaskOutcome } from '../tasks/declaration/entity-task.js'
-import { forgetFailedTask, keepFailedTask } from '../tasks/declaration/failed-task.js'
+import {
+  continueIds,
+  idsAtOfEndedTask,
+  forgetFailedTask,
+  keepFailedTask,
+} from '../tasks/declaration/failed-task.js'
 import { TurnTasks } from '../tasks/declaration/turn-tasks.js'
 import type { Turn } from '../turns/turn.js'
 import { FailedJobs } from './failed-jobs.js'
@@ -38,7 +43,7 @@ export interface QueueSettings {
 }
 
 /** A job continues the trace of its `add`. The trace is empty if there is none. */
-type WaitingJob = [job: unknown, id: string, addedAt: number, trace: string]
+type WaitingJob = [job: unknown, id: string, addedAt: number, trace: string, idsAt?: number]
 
 /**
  * The jobs of one key. The oldest job is a task, whose callback starts the next job. That job therefore
@@ -83,9 +88,11 @@ export class QueueEntity extends Entity<QueueSettings> implements Queue<unknown>
     return { jobs: this.#size, failed: this.#failed.size, failedInARow: this.state.failedInARow }
   }
 
-  failures(from: number = 0): Promise<FailedJob<unknown>[]> {
+  async failures(from: number = 0): Promise<FailedJob<unknown>[]> {
     checkOption(`${this.#turn.name}: from`, POSITION, from)
-    return this.#failed.read(from)
+    return (await this.#failed.read(from)).map(({ position, id, job, error, failedAt }) => {
+      return { position, id, job, error, failedAt }
+    })
   }
 
   replay(position: number): Promise<boolean> {
@@ -106,18 +113,20 @@ export class QueueEntity extends Entity<QueueSettings> implements Queue<unknown>
     return Number(isStored || this.#job.isRunning) + this.#waiting.length
   }
 
-  #enqueue(job: unknown, id: string): void {
+  #enqueue(job: unknown, id: string, ...idsAt: [idsAt?: number]): void {
     const { tracing, definition } = this.#turn.host
     const trace = tracing?.contextOf(definition.name, JOB_TASK) ?? ''
-    const entry: WaitingJob = [job, id, Date.now(), trace]
+    const entry: WaitingJob = [job, id, Date.now(), trace, ...idsAt]
     if (this.#size === 0) this.#start(entry)
     else this.#turn.part(LogTurn).append(WAITING_LOG, entry, PAGE_LENGTH)
   }
 
   /** Returns the id of the task. */
-  #start([job, id, addedAt, trace]: WaitingJob): string {
+  #start([job, id, addedAt, trace, idsAt]: WaitingJob): string {
     const args: JobArguments<unknown> = [job, id, addedAt, this.state.failedInARow]
-    return this.#turn.part(TurnTasks).startNext(JOB_TASK, args, trace || undefined).id
+    const task = this.#turn.part(TurnTasks).startNext(JOB_TASK, args, trace || undefined)
+    continueIds(this, JOB_TASK, idsAt)
+    return task.id
   }
 
   /** `JobCompletion` passes no arguments. Most calls return no promise, which makes their turns cheaper. */
@@ -133,7 +142,7 @@ export class QueueEntity extends Entity<QueueSettings> implements Queue<unknown>
 
   #setAside([job, id]: JobArguments<unknown>, error: string): void {
     this.state.failedInARow++
-    this.#failed.add(job, id, error)
+    this.#failed.add(job, id, error, idsAtOfEndedTask(this))
     // A new report would have a new id, and would so escape an operator's retry that is in flight.
     if (this.#failed.size === 1 && !this.#replay.isRunning) this.#report(error)
   }
@@ -150,7 +159,7 @@ export class QueueEntity extends Entity<QueueSettings> implements Queue<unknown>
     checkOption(`${this.#turn.name}: position`, POSITION, position)
     const [failure] = await this.#failed.read(position, 1)
     if (failure?.position !== position) return false
-    if (isReplayed) this.#enqueue(failure.job, failure.id)
+    if (isReplayed) this.#enqueue(failure.job, failure.id, failure.idsAt)
     const oldest = await this.#failed.remove([failure])
     if (oldest === undefined || (oldest.position > position && !this.#replay.isRunning))
       this.#review(oldest)
@@ -161,7 +170,7 @@ export class QueueEntity extends Entity<QueueSettings> implements Queue<unknown>
   async #replayPage(limit: number | undefined): Promise<void> {
     const before = limit ?? (await this.#failed.end())
     const page = (await this.#failed.read(0)).filter(({ position }) => position < before)
-    for (const { job, id } of page) this.#enqueue(job, id)
+    for (const { job, id, idsAt } of page) this.#enqueue(job, id, idsAt)
     const oldest = await this.#failed.remove(page)
     if (oldest !== undefined && oldest.position < before) this.#replay.start(before)
     else this.#review(oldest)

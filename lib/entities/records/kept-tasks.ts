@@ -9,6 +9,7 @@ import {
   awaitsOperator,
 } from './entity-record.js'
 import { type StoredTask, tasksNamed } from './stored-tasks.js'
+import { idsAtForRetry } from './task-ids.js'
 
 // A failed task can stay in its record after its callback, so that an operator can start it again. It is
 // stored as the only receipt of a reserved caller. Every release therefore retains, exports and expires
@@ -34,6 +35,8 @@ export interface KeptTask {
   readonly error: string
   /** The arguments are absent if they have exceeded the limit. */
   readonly args?: readonly string[] | undefined
+  /** See `idsAtForRetry`. */
+  readonly idsAt: number
 }
 
 /**
@@ -44,11 +47,16 @@ export function keptTasksOf({ state, receipts, tasks }: EntityRecord, wallMs: nu
   return (state === '' ? [] : receipts).filter(isKept).flatMap(({ caller, expiresAt, list }) => {
     const name = caller.slice(KEPT_PREFIX.length)
     const { 0: failedAt, 1: id, 3: attempt = 0, 4: contents } = (list[0] ?? []) as unknown[]
-    const { error, args } = Object(contents)
-    const isValid = isCount(failedAt) && isString(error) && (args === undefined || isStrings(args))
+    // Release 0.9.0 has renewed no id.
+    const { error, args, idsAt = failedAt } = Object(contents)
+    const isValid =
+      isCount(failedAt) &&
+      isCount(idsAt) &&
+      isString(error) &&
+      (args === undefined || isStrings(args))
     if (!isValid || expiresAt <= wallMs || tasksNamed(tasks, name).length > 0) return []
     const expiry = expiresAt === NEVER ? undefined : expiresAt
-    return { name, id, failedAt, expiresAt: expiry, attempt, error, args } as KeptTask
+    return { name, id, failedAt, expiresAt: expiry, attempt, error, args, idsAt } as KeptTask
   })
 }
 
@@ -72,15 +80,17 @@ export function failedTasksOf(record: EntityRecord): FailedTask[] | undefined {
 export function keep(
   record: EntityRecord,
   name: string,
-  { id, args, attempt, outcome }: StoredTask,
+  task: StoredTask,
   wallMs: number,
   keepMs: number,
 ): void {
+  const { id, args, attempt, outcome } = task
   const error =
     outcome?.status === 'failed' ? truncate(outcome.error.message, MAX_ERROR_LENGTH) : ''
   const all = [args, ...keptTasksOf(record, wallMs).map((other) => other.args)]
   const fits = keepMs === Infinity || Buffer.byteLength(JSON.stringify(all)) <= MAX_BYTES
-  const receipt: unknown = [wallMs, id, RESULT, attempt, { error, ...(fits && { args }) }]
+  const contents = { error, ...(fits && { args }), idsAt: idsAtForRetry(task) }
+  const receipt: unknown = [wallMs, id, RESULT, attempt, contents]
   const list = [receipt as Receipt]
   const caller = `${KEPT_PREFIX}${name}`
   const expiresAt = Math.min(wallMs + keepMs, NEVER)

@@ -42,6 +42,10 @@ export interface StoredTask {
   readonly restarts?: number | undefined
   /** The number of writes that the claiming run has made through `self`. See `WriteProof`. */
   readonly writes?: number | undefined
+  /** When the ordinary lifetime of the call ids of earlier attempts starts. See task-ids.ts. */
+  readonly idsAt?: number | undefined
+  /** When an attempt that has not reported a failure was last known to be running. */
+  readonly runningAt?: number | undefined
 }
 
 /** How one field of a stored task is validated and copied. */
@@ -75,6 +79,8 @@ const FIELDS: Readonly<Record<keyof StoredTask, Field>> = {
   exceptions: { scope: 'stage', isValid: optional(isCount) },
   restarts: { scope: 'stage', isValid: optional(isCount) },
   writes: { scope: 'stage', isValid: optional(isCount) },
+  idsAt: { scope: 'task', isValid: optional(isCount) },
+  runningAt: { scope: 'task', isValid: optional(isCount) },
 }
 
 const FIELD_NAMES = Object.keys(FIELDS) as (keyof StoredTask)[]

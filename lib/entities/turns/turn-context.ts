@@ -1,11 +1,29 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { userContext } from '../../base/user-context.js'
+import type { EntityClient } from '../client/entity-client.js'
 
 /** What happens to an error that escapes from the async context of a turn. */
 export type StrayVerdict = 'contained' | 'fatal'
 
+/** A call from the function of a task, without its arguments. */
+export interface TaskCall {
+  readonly type: string
+  readonly client: EntityClient
+  /** The type's `callIdTtlMs`. */
+  readonly ttlMs: number
+  readonly key: string
+  readonly method: string
+  readonly callId: string | undefined
+}
+
+export interface TaskCalls {
+  send(call: TaskCall, args: readonly string[], trace: string | undefined): Promise<unknown>
+}
+
 /** The part of a turn that its async context exposes. */
 export interface TurnScope {
+  /** Present while the function of a task is running. */
+  readonly taskCalls?: TaskCalls | undefined
   /** `isObserved` marks a rejection that goes to a listener of the application instead of crashing. */
   judgeStrayError(error: unknown, isRejection: boolean, isObserved: boolean): StrayVerdict
 }

@@ -85,7 +85,8 @@ export class TurnAttempt implements StoredTurn {
     DEV: invariant(caller !== undefined && seq !== undefined, 'a stored identity to be complete')
     this.isSuspect ||= hasCrashed
     this.changed ??= new Set(stored?.changed)
-    const flags = FLAG.durable | FLAG.scheduled | (this.isSuspect ? FLAG.crashed : 0)
+    const history = (this.isSuspect ? FLAG.crashed : 0) | (this.before.failures ? FLAG.retried : 0)
+    const flags = FLAG.durable | FLAG.scheduled | history
     const ticket = this.hasFloors ? this.ticket : undefined
     const floors = { rootFloor: ticket?.rootFloor ?? 0, finished: ticket?.summarise() }
     const changes = { caller, seq, ...(hasCrashed && subject.expectCrash()) }

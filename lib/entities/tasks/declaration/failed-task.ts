@@ -5,6 +5,7 @@ import type { EntityRecord } from '../../records/entity-record.js'
 import { forgetKept, keep } from '../../records/kept-tasks.js'
 import { type StoredTask, bytesOfTasks, newTask, withOutcome } from '../../records/stored-tasks.js'
 import type { Turn } from '../../turns/turn.js'
+import { TurnTasks } from './turn-tasks.js'
 
 /** Adds a kept task to an entity, as if its task `name` had failed without arguments after `attempts` attempts. */
 export function keepFailedTask(
@@ -21,6 +22,16 @@ export function keepFailedTask(
 /** Removes the kept task of this name, if the entity has one. */
 export function forgetFailedTask(entity: Entity, name: string): void {
   turnOf(entity).part(FailedTasks).tasks.set(name, undefined)
+}
+
+/** In the callback of a task, returns what `continueIds` needs to repeat the task's work later. */
+export function idsAtOfEndedTask(entity: Entity): number {
+  return turnOf(entity).part(TurnTasks).idsAtOfTaken()
+}
+
+/** Declares that the task which this turn has started repeats the work of an earlier task. */
+export function continueIds(entity: Entity, name: string, idsAt: number | undefined): void {
+  if (idsAt !== undefined) turnOf(entity).part(TurnTasks).continueIds(name, idsAt)
 }
 
 class FailedTasks implements TurnPart {

@@ -1,4 +1,5 @@
 import { badOption } from '../../../base/error.js'
+import { invariant } from '../../../base/invariant.js'
 import { errorOf } from '../../calls/failure.js'
 import { backgroundDelayMs } from '../../calls/retry-delays.js'
 import type { EntitySocket } from '../../definition/entity.js'
@@ -15,6 +16,7 @@ import {
   withOutcome,
   withTasks,
 } from '../../records/stored-tasks.js'
+import { idsAtForRetry } from '../../records/task-ids.js'
 import { MAX_VALUE_BYTES } from '../../records/value-codec.js'
 import type { Turn } from '../../turns/turn.js'
 import { outsideTurn } from '../../turns/turn-context.js'
@@ -68,6 +70,20 @@ export class TurnTasks implements TurnPart {
     const task = newTask(args, host.wallMs(), trace)
     this.add(name, task)
     return task
+  }
+
+  /** Gives the task that this turn has started the `idsAt` of the work that it repeats. */
+  continueIds(name: string, idsAt: number): void {
+    const list = tasksNamed(this.tasks, name)
+    this.tasks = withTasks(this.tasks, name, [
+      ...list.slice(0, -1),
+      { ...list[list.length - 1], idsAt },
+    ])
+  }
+
+  idsAtOfTaken(): number {
+    DEV: invariant(this.taken !== undefined, 'only a callback to have an ended task')
+    return idsAtForRetry(this.taken)
   }
 
   stop(name: string): boolean {

@@ -1,7 +1,7 @@
 import { GyreError } from '../../../base/error.js'
 import { invariant } from '../../../base/invariant.js'
 import { textBytes } from '../../../base/memory-account.js'
-import { type Outcome, isRetry } from '../../calls/call.js'
+import { FLAG, type Outcome, isRetry } from '../../calls/call.js'
 import { type Failure, errorOf, failureOf } from '../../calls/failure.js'
 import { backgroundDelayMs } from '../../calls/retry-delays.js'
 import { JOB_TASK } from '../../records/stored-jobs.js'
@@ -15,6 +15,7 @@ import {
   withChanges,
   withOutcome,
 } from '../../records/stored-tasks.js'
+import { LONG_ATTEMPT_MS, idsAfter, idsAtClaim } from '../../records/task-ids.js'
 import type { Turn } from '../../turns/turn.js'
 import { afterFailure } from '../../work/attempts.js'
 import {
@@ -178,8 +179,13 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
       strayed: this.context.strays.watch(key, this.name, this.item.crashes ?? 0),
       started: (one: Turn) => void (started = one),
     }
+    const flags = call.flags | (this.isRetry ? FLAG.retried : 0)
     const outcome: Outcome = host.definition.methods.has(call.method)
-      ? await host.request(key, { kind: 'self', turn, runner: runnerOf(run)?.id ?? '' }, call)
+      ? await host.request(
+          key,
+          { kind: 'self', turn, runner: runnerOf(run)?.id ?? '' },
+          { ...call, flags },
+        )
       : {
           retry: `the class on the key's owner has no method "${call.method}"; ${UNKNOWN_NAME_ADVICE}`,
           isLasting: true,
@@ -215,6 +221,10 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
     this.report(new GyreError('BUSY', `${problem}; ${advice}`), 0)
   }
 
+  private get isRetry(): true | undefined {
+    return (this.item.failures ?? this.item.idsAt) === undefined ? undefined : true
+  }
+
   protected override get maxDelayMs(): number {
     return maxFunctionDelayMs(this.item)
   }
@@ -224,8 +234,10 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
     if (claim.state === 'waiting') return this.propose()
     if (claim.state === 'held') return this.room ? this.follow() : this.waitForRoom('owner')
     if (claim.state === 'proposed') {
-      return this.commitProposal(({ attempt }) => {
-        return { attempt: attempt + 1, claimedAt: host.wallMs(), retryAt: undefined, writes: 0 }
+      return this.commitProposal((task) => {
+        const claimedAt = host.wallMs()
+        const ids = idsAtClaim(task, claimedAt)
+        return { attempt: task.attempt + 1, claimedAt, retryAt: undefined, writes: 0, ...ids }
       })
     }
     this.freeRoom()
@@ -318,6 +330,7 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
     const { run } = claim
     DEV: invariant(run !== undefined, 'only a claimed run to be followed')
     const cancel = this.watchCrashes(run)
+    const stopNoting = this.noteRunning(run)
     const unfollow = this.connect(run)
     this.count()
     try {
@@ -328,17 +341,19 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
       }
     } finally {
       cancel?.()
+      stopNoting()
       unfollow?.()
     }
   }
 
   private connect(run: string): (() => void) | undefined {
     const { shared, key, name, room } = this
-    const { args, attempt, crashes = 0, exceptions = 0, trace, startedAt } = this.item
+    const { args, attempt, crashes = 0, exceptions = 0, trace, startedAt, idsAt } = this.item
     if (room === undefined) return shared.sharing?.adopt(run, this)
     const isLate = trace !== undefined && this.host.wallMs() - startedAt > MAX_TRACED_DELAY_MS
     const isLinked = isLate || undefined
-    const order = { key, name, run, args, attempt, crashes, exceptions, trace, isLinked }
+    const history = { attempt, crashes, exceptions, isRetry: this.isRetry, idsAt }
+    const order = { key, name, run, args, trace, isLinked, ...history }
     this.room = undefined
     this.claim.started()
     if (room.run !== undefined) return shared.sharing?.start(order, this)
@@ -421,11 +436,24 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
     })
   }
 
+  /** Keeps storing that a long run is alive, until the result is called. See task-ids.ts. */
+  private noteRunning(run: string): () => void {
+    const note = (): void => {
+      cancel = this.context.after(LONG_ATTEMPT_MS, note)
+      const changes = { runningAt: this.host.wallMs() }
+      this.edit((work) => this.replace(work, run, (task) => withChanges(task, changes))).catch(
+        () => {},
+      )
+    }
+    let cancel = this.context.after(LONG_ATTEMPT_MS, note)
+    return () => cancel()
+  }
+
   private restart(changes: Partial<StoredTask>): Promise<void> {
     const { run } = this.claim
     this.execution?.close(this.retryReason)
     return this.editUnlessLost((work) => {
-      return this.release(work, run, (task) => withChanges(task, changes))
+      return this.release(work, run, (task) => withChanges(this.withIds(task), changes))
     })
   }
 
@@ -450,12 +478,20 @@ export class FunctionWorker extends TaskWorker<FunctionServices> implements Foll
       // The callback is claimed in the same commit, unless earlier callbacks are waiting.
       const run = tasksNamed(work.tasks, name).length === 1 ? shared.newRun(key) : undefined
       return this.replace(work, claimed, (task) =>
-        withChanges(withOutcome(task, outcome), { run, restarts, trace: trace ?? task.trace }),
+        withChanges(withOutcome(this.withIds(task), outcome), {
+          run,
+          restarts,
+          trace: trace ?? task.trace,
+        }),
       )
     }, rejected)
   }
 
   /** `delayMs` is the least delay before the retry, or false if there is no retry. */
+  private withIds(task: StoredTask): StoredTask {
+    return withChanges(task, idsAfter(task, this.claim.end?.ids, this.host.wallMs()))
+  }
+
   private reportFailure(failure: Failure, delayMs: number | false): void {
     const { host, name, shared } = this
     const isRetried = delayMs !== false

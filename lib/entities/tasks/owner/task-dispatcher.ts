@@ -115,10 +115,9 @@ export class TaskDispatcher implements FunctionServices {
       const run = room?.run ?? (this.newRun(key) as string)
       runs.push(run)
       this.uncommitted.set(run, { key, name, room })
-      return withChanges(
-        task,
-        task.outcome ? { run } : { run, attempt: 1, claimedAt: task.startedAt, writes: 0 },
-      )
+      if (task.outcome) return withChanges(task, { run })
+      const { startedAt: claimedAt } = task
+      return withChanges(task, { run, attempt: 1, claimedAt, runningAt: claimedAt, writes: 0 })
     })
     return [tasks, () => runs.forEach((run) => this.backlog.free(this.takeRoom(run)))]
   }

@@ -9,6 +9,7 @@ import {
 } from '../../calls/call.js'
 import { isFailure } from '../../calls/failure.js'
 import { type StoredOutcome, isStoredOutcome, namesRunner } from '../../records/stored-tasks.js'
+import { IDS_REPORTS, type IdsReport } from '../../records/task-ids.js'
 import type { Culprit } from '../../work/stray-blame.js'
 
 /** The topic of the links that owners open to runners. */
@@ -41,6 +42,10 @@ export interface RunOrder {
   /** The stored trace context, and whether the run starts a trace that is only linked to it. */
   readonly trace?: string | undefined
   readonly isLinked?: true | undefined
+  /** Whether an earlier attempt has failed. */
+  readonly isRetry?: true | undefined
+  /** See `StoredTask.idsAt`. */
+  readonly idsAt?: number | undefined
 }
 
 /** How a run has ended. The status `stopped` means that the task must start again. */
@@ -53,6 +58,7 @@ export interface RunEnd {
   readonly cause?: 'exception' | 'timeout' | undefined
   /** The trace context of the run, in which the callback continues. */
   readonly trace?: string | undefined
+  readonly ids?: IdsReport | undefined
 }
 
 /** One attempt of a call through `self`. */
@@ -173,6 +179,8 @@ const SHAPES: Readonly<Record<keyof Bodies, Shape>> = {
     exceptions: isCount,
     trace: optional(isString),
     isLinked: oneOf(undefined, true),
+    isRetry: oneOf(undefined, true),
+    idsAt: optional(isTime),
   },
   stop: { run: isRun, code: oneOf(undefined, 'ABORTED', 'NOT_OWNER'), reason: optional(isString) },
   check: { runs: isStrings },
@@ -202,6 +210,7 @@ const SHAPES: Readonly<Record<keyof Bodies, Shape>> = {
         retries: isCount,
         cause: oneOf(undefined, 'exception', 'timeout'),
         trace: optional(isString),
+        ids: oneOf(undefined, ...IDS_REPORTS),
       }),
     ),
   },

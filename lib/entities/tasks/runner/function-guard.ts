@@ -5,6 +5,7 @@ import type { StoredOutcome } from '../../records/stored-tasks.js'
 import {
   type JudgedError,
   type StrayVerdict,
+  type TaskCalls,
   type TurnScope,
   isJudged,
   outsideTurn,
@@ -23,6 +24,7 @@ interface RunSubject {
   /** Whether an uncaught exception only aborts the run, because it may stem from a shared connection. */
   readonly toleratesException: boolean
   readonly strayed: () => void
+  readonly calls: TaskCalls
   /** Called once, when the function has settled or has ignored its signal for too long. */
   readonly finished: () => void
 }
@@ -56,6 +58,11 @@ export class FunctionGuard implements TurnScope {
       if (this.reason !== undefined) this.control.abort(this.reason())
     }
     return this.control.signal
+  }
+
+  /** A connection that the function has opened may serve other code later. */
+  get taskCalls(): TaskCalls | undefined {
+    return this.hasSettled ? undefined : this.subject.calls
   }
 
   get title(): string {

@@ -15,6 +15,7 @@ import { type RunOutput, outputsOf } from '../output/task-outputs.js'
 import type { RunEnd, RunOrder } from '../protocol/run-messages.js'
 import { FunctionGuard } from './function-guard.js'
 import { SelfCalls, type SendCall } from './self-calls.js'
+import { UsedIds } from './used-ids.js'
 
 type TaskFunction = (context: object, ...args: unknown[]) => unknown
 
@@ -48,6 +49,7 @@ export class TaskExecution {
   private readonly shared: ExecutionServices
   private readonly order: RunOrder
   private readonly send: SendCall
+  private readonly ids: UsedIds
   private calls: SelfCalls | undefined
   /** The async context of the function's span, if there is one. */
   private span: AsyncResource | undefined
@@ -61,11 +63,13 @@ export class TaskExecution {
     this.order = order
     this.send = send
     this.output = outputsOf(host).open(order.run)
+    this.ids = new UsedIds(order, () => host.wallMs())
     this.run = new FunctionGuard(host, {
       key,
       name,
       title: taskTitle(host.definition.name, key, name),
       strayed: strays.watch(key, name, crashes),
+      calls: this.ids,
       toleratesException: exceptions === 0,
       finished: place.release,
     })
@@ -93,7 +97,9 @@ export class TaskExecution {
         host.statistics.tasks.add(order.name, ranMs, outcome.status === 'failed')
         const trace = outcome.status === 'stopped' ? undefined : this.contextOfCallback()
         this.endSpan?.(outcome)
-        return ended({ outcome, retries, ranMs, cause: run.cause, trace })
+        const end = { outcome, retries, ranMs, cause: run.cause, trace }
+        if (outcome.status !== 'failed') return ended(end)
+        return outsideTurn(() => this.ids.renew()).then((ids) => ended({ ...end, ids }))
       })
   }
 
