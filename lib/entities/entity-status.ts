@@ -41,7 +41,7 @@ const REMEMBERED = {
 const OF_QUEUE: Readonly<Record<string, Pick<Report, 'effect' | 'help'> | undefined>> = {
   run: {
     effect: 'the later jobs of those keys wait until each job succeeds or is set aside',
-    help: 'fix the cause, or set the jobs aside with gyre tasks cancel',
+    help: 'fix the cause, or set the jobs aside with gyre tasks cancel and a --prefix that selects only those keys',
   },
   kept: {
     effect: 'jobs of the queue were set aside, and their work has not been done',
