@@ -60,6 +60,8 @@ export class QueueService {
   private readonly limits: QueueLimits
   /** The ids of the jobs that the database has confirmed as the current job of their key. */
   private readonly confirmed = new Set<string>()
+  /** The ids of the jobs that have thrown on a leaving member. The leave may have caused that, so they restart. */
+  private readonly excused = new Set<string>()
 
   constructor(world: SimulatedWorld, store: StoreKind, limits: QueueLimits) {
     this.world = world
@@ -88,15 +90,17 @@ export class QueueService {
     try {
       const isEarly = this.store === 'database' && !this.confirmed.has(id)
       forbid(isEarly, `job ${place} of ${key} has started before the store confirmed its turn`)
-      ended = (this.ledgers.get(key) as JobLedger).started(place, id, attempt, this.isDisturbed)
+      const mayRepeat = this.isDisturbed || (this.excused.has(id) && !this.isRepaired)
+      ended = (this.ledgers.get(key) as JobLedger).started(place, id, attempt, mayRepeat)
     } catch (error) {
       this.world.fail(error)
     }
     await node.sleep(MAX_JOB_MS * Math.random())
     if (Math.random() < FAILURE_RATE) throw new Error('a dependency has failed')
     ended()
-    if (isBad(place) && !this.isRepaired)
-      throw Object.assign(new Error('the job is bad'), { code: 'BAD_JOB' })
+    if (!isBad(place) || this.isRepaired) return
+    if (node.cluster?.phase !== 'active') this.excused.add(id)
+    throw Object.assign(new Error('the job is bad'), { code: 'BAD_JOB' })
   }
 
   private observed(node: SimulatedNode): EntityStore {
