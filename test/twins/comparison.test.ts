@@ -138,7 +138,9 @@ t.test('an intended difference covers one figure of some programs, up to its siz
     'store reads',
   ])
   for (const { figures, reason, increase } of INTENDED_DIFFERENCES) {
-    const isBounded = fixedPrograms.every((program: object) => Number.isFinite(increase(program)))
+    const isBounded = fixedPrograms.every((program: object) =>
+      Number.isFinite(increase(program, 100)),
+    )
     t.ok(reason && isBounded, `${figures} has a reason and a size`)
   }
 })

@@ -7,7 +7,8 @@
  * @property {RegExp} figures Matches the names of the figures, such as "bytes sent".
  * @property {string} reason
  * @property {(program: object) => boolean} appliesTo
- * @property {(program: object) => number} increase The amount by which each figure is expected to be worse.
+ * @property {(program: object, previous: number) => number} increase The amount by which each figure is
+ * expected to be worse. `previous` is the figure of the release.
  */
 export const INTENDED_DIFFERENCES = [
   {
@@ -17,5 +18,13 @@ export const INTENDED_DIFFERENCES = [
     appliesTo: ({ event, longWorkMs, isPolling, usesCarry, hookMs, slotsPerHost }) =>
       event === 'leave' && [longWorkMs, isPolling, usesCarry, hookMs, slotsPerHost].every(Boolean),
     increase: ({ slotsPerHost = 0 }) => slotsPerHost,
+  },
+  {
+    figures: /^(store writes|bytes stored)/,
+    reason: 'A turn lists each nested write in its own record before it makes that call.',
+    appliesTo: ({ methods = {} }) =>
+      Object.values(methods).flat().includes('nested') &&
+      methods.nested.some((step) => ['write', 'grow', 'destroy', 'log'].includes(step)),
+    increase: (_, previous) => previous / 2,
   },
 ]
