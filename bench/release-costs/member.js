@@ -29,7 +29,7 @@ const SHAPES = {
 }
 
 /**
- * Each kind returns its class and options, and the following functions:
+ * Each kind returns its class and options, or `register` if it has no class, and the following functions:
  * - `call` starts the operation with the given number.
  * - `drain` resolves once the given number of operations have finished, if they outlast their calls.
  * - `countEffects` returns how many operations have taken effect.
@@ -91,8 +91,7 @@ const KINDS = {
   },
 
   jobs() {
-    let completed = 0
-    let onCompleted
+    const { complete, ...completions } = countCompletions()
     const run = async (_context, { number }) => number
     class Job extends gyre.Entity {
       state = {}
@@ -101,25 +100,54 @@ const KINDS = {
         this.work.start(input)
       }
       #finish({ status }) {
-        if (status === 'completed') completed++
-        onCompleted?.()
+        if (status === 'completed') complete()
         this.destroy()
       }
-    }
-    function drain(count) {
-      return new Promise((resolve) => {
-        onCompleted = () => completed >= count && resolve()
-        onCompleted()
-      })
     }
     return {
       Class: Job,
       options: { maxTasks: 50 },
       call: (type, number) => type.get(`job-${number}`).start({ number }),
-      drain,
-      countEffects: () => completed,
+      ...completions,
     }
   },
+
+  /** The handlers wait until a round has added all its jobs, so that every key has a backlog. */
+  queue({ keys }) {
+    const { complete, drain, countEffects } = countCompletions()
+    let added = Promise.withResolvers()
+    const handle = () => added.promise.then(complete)
+    return {
+      register: (cluster, store) => gyre.queue(cluster, 'queue', handle, { store, maxTasks: 50 }),
+      call: (type, number) => type.get(`k${number % keys}`).add({ number }),
+      async drain(count) {
+        added.resolve()
+        await drain(count)
+        added = Promise.withResolvers()
+        // The last jobs are committed after their handlers have returned.
+        await sleep(20)
+      },
+      countEffects,
+    }
+  },
+}
+
+function countCompletions() {
+  let completed = 0
+  let onCompleted
+  return {
+    complete() {
+      completed++
+      onCompleted?.()
+    },
+    drain(count) {
+      return new Promise((resolve) => {
+        onCompleted = () => completed >= count && resolve()
+        onCompleted()
+      })
+    },
+    countEffects: () => completed,
+  }
 }
 
 let kind
@@ -149,7 +177,9 @@ const COMMANDS = {
       const pool = url && new pg.Pool({ connectionString: url, idleTimeoutMillis: 0 })
       const store = pool ? gyre.postgresStore({ pool }) : gyre.memoryStore()
       const env = {}
-      env.type = gyre.entities(cluster, service.kind, kind.Class, { ...kind.options, store, env })
+      env.type =
+        kind.register?.(cluster, store) ??
+        gyre.entities(cluster, service.kind, kind.Class, { ...kind.options, store, env })
       types.push(env.type)
       clusters.push(cluster)
     }

@@ -37,7 +37,8 @@ function documents(title, service, load) {
 /**
  * The services that the gate measures. `kind` names an entity class in member.js. A load has `callers`
  * that together make `count` calls, and a round should take about 50 ms. `warmUp` must be long enough
- * for V8 to optimise the code. `flags` are further options of Node.js.
+ * for V8 to optimise the code. `flags` are further options of Node.js. If the release lacks a feature, it runs
+ * `releaseKind` instead, and the load's `maxRatios` limit each cost relative to that kind.
  */
 export const SERVICES = [
   {
@@ -83,6 +84,21 @@ export const SERVICES = [
         count: 1_008,
         costs: [],
         maxValues: { promotedBytes: 1_500 },
+      },
+    },
+  },
+  {
+    group: 'steady',
+    kind: 'queue',
+    releaseKind: 'jobs',
+    keys: 100,
+    warmUp: { callers: 63, count: 12_000 },
+    workloads: {
+      'Job of a queue, beside a task': {
+        callers: 63,
+        count: 1_008,
+        // The measured ratios are 1.04 to 1.14, 2.40 and 1.16. A queue also replicates the tail of its log.
+        maxRatios: { cpuMicros: 1.25, sentBytes: 2.6, allocatedBytes: 1.22 },
       },
     },
   },
