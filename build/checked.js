@@ -12,12 +12,12 @@ const SELF_TESTS = [
   'register.ts',
   'command/command-line.ts',
   'speed/speed.ts',
-].map((file) => `sim/self-tests/${file}`)
+].map((file) => `test/self-tests/${file}`)
 
 export const CHECKED_BUILD = '.tap/checked'
 
 /** Returns the arguments with which Node.js runs `npm run sim` on one of these builds. */
-export const simCommandOf = (folder) => [join(folder, 'dist/sim/self-tests/command/main.js')]
+export const simCommandOf = (folder) => [join(folder, 'dist/test/self-tests/command/main.js')]
 
 /**
  * Resolves with the absolute path of a folder that can be used like a built checkout. The folder must

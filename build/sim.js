@@ -7,4 +7,4 @@ if (args[0] === 'bench') {
   const { buildUnchecked, simCommandOf } = await import('./checked.js')
   const command = [...simCommandOf(await buildUnchecked()), ...args]
   process.exitCode = spawnSync(process.execPath, command, { stdio: 'inherit' }).status ?? 1
-} else await import('../sim/self-tests/command/main.ts')
+} else await import('../test/self-tests/command/main.ts')

@@ -37,15 +37,17 @@ export function processOf(file) {
   // Loading gyre/entities replaces defaults of these layers.
   if (isIn(file, 'base', 'runtime')) return 'quick/base'
   if (isIn(file, 'entities', 'adapters', 'cli', 'observe', 'terminal')) return 'quick/entities'
-  return isIn(file, 'cluster', 'sim', 'site', 'transcripts') ? 'quick/cluster' : 'quick/other'
+  return isIn(file, 'cluster', 'self-tests', 'sim', 'site', 'transcripts')
+    ? 'quick/cluster'
+    : 'quick/other'
 }
 
 function slowProcessOf(file) {
   // V8 discards the coverage data of a whole process when a debugger detaches.
   if (file === 'test/sim/exec/debugger.slow.test.ts') return file
   if (/^test\/entities\/(stores|trouble)\//.test(file)) return 'slow/stores'
-  if (file.startsWith('test/sim/self-tests/entities/')) return 'slow/entity-sweeps'
-  if (file.startsWith('test/sim/self-tests/exhaustive/')) return 'slow/searches'
+  if (file.startsWith('test/self-tests/tests/entities/')) return 'slow/entity-sweeps'
+  if (file.startsWith('test/self-tests/tests/exhaustive/')) return 'slow/searches'
   if (isIn(file, 'entities')) return 'slow/entities'
   if (isIn(file, 'cache', 'cluster', 'membership', 'rings', 'system')) return 'slow/cluster'
   return file.split('/', 2).join('/')
@@ -61,7 +63,7 @@ const hasOwnCheck = (file) => readFileSync('test/soak/checks.js', 'utf8').includ
 
 /** Whether a file tests the product, and needs neither the extras nor a particular system. */
 function isPortable(file) {
-  if (isIn(file, 'sim') || file.startsWith('test/site/playground.')) return true
+  if (isIn(file, 'self-tests', 'sim') || file.startsWith('test/site/playground.')) return true
   if (isIn(file, 'architecture', 'docs', 'package', 'site', 'twins')) return false
   return isDeterministic(kindOf(file))
 }

@@ -2,9 +2,9 @@ import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { run } from '../../lib/cli/dispatch.js'
 import { shippedScenarios } from '../../sim/scenarios/shipped.js'
-import { EXPERIMENTS } from '../../sim/self-tests/experiments/index.js'
+import { EXPERIMENTS } from '../self-tests/experiments/index.js'
 import { catalogue } from '../../sim/runs/catalogue.js'
-import { registerSelfTests } from '../../sim/self-tests/register.js'
+import { registerSelfTests } from '../self-tests/register.js'
 import { FakeTerminal } from '../cli/terminal.js'
 import { project, run as compile, TSC } from '../package/consumers/project.js'
 import { type Block, BLOCKS, DOCUMENTS } from './blocks.js'
@@ -184,7 +184,7 @@ t.test('the documented commands use only syntax that works in every supported sh
     ...DOCUMENTS,
     'SECURITY.md',
     'CHANGELOG.md',
-    'sim/self-tests/README.md',
+    'test/self-tests/README.md',
     ...beside,
   ].flatMap((name) => {
     return commandsIn(readFileSync(name, 'utf8'))

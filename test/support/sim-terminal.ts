@@ -1,5 +1,5 @@
 import type { Terminal } from '../../lib/terminal/index.js'
-import { selfTestCommand } from '../../sim/self-tests/command/command-line.js'
+import { selfTestCommand } from '../self-tests/command/command-line.js'
 
 /** Runs `gyre sim` from the built package, whose threads start much faster than those of the source. */
 export const builtCommand: typeof selfTestCommand = async (args, terminal) => {

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import t, { type Test } from 'tap'
 import ts from 'typescript'
 import type { ClusterRing, Invalidation, SlotContext } from '../../../lib/index.js'
-import { countersOf } from '../../../sim/self-tests/experiments/linearizability.js'
+import { countersOf } from '../../self-tests/experiments/linearizability.js'
 import { withRings } from './with-rings.js'
 
 // Tests what happens after a slot has temporarily had two owners, when the original owner keeps the
@@ -15,7 +15,7 @@ function recipeOf(file: string): string {
   return ts.transpileModule(code, { compilerOptions }).outputText
 }
 
-const RECIPE = recipeOf('sim/self-tests/experiments/linearizability.ts')
+const RECIPE = recipeOf('test/self-tests/experiments/linearizability.ts')
 
 type Cart = readonly string[]
 type Change = (key: string, own: SlotContext, edit: (cart: Cart) => Cart) => Promise<Cart>

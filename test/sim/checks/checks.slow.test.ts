@@ -11,7 +11,7 @@ import { DatagramDecoder } from '../../../sim/checks/datagram-decoder.js'
 import { run } from '../../../sim/index.js'
 import { EMPTY_PLAN, type Plan } from '../../../sim/plans/plan.js'
 import { World } from '../../../sim/world/world.js'
-import { injectBug } from '../../../sim/self-tests/plants/index.js'
+import { injectBug } from '../../self-tests/plants/index.js'
 import t from 'tap'
 
 t.test('false deaths are reported at the default loss rate, and among three members', async (t) => {

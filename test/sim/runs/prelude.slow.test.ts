@@ -3,12 +3,12 @@ import { ABSENT, FAULTY, LEFT } from '../../../lib/membership/core/index.js'
 import { PRELUDES, run, scenario } from '../../../sim/index.js'
 import { planOf } from '../../../sim/scenarios/scenario.js'
 import { readScenario } from '../../../sim/scenarios/scenario-file.js'
-import { findInjectedBug } from '../../../sim/self-tests/experiments/negative-controls.js'
+import { findInjectedBug } from '../../self-tests/experiments/negative-controls.js'
 import { tokenOf, type Outcome } from '../../../sim/runs/outcome.js'
 import type { MeasuredWorld } from '../../../sim/runs/run-measurements.js'
 import { World } from '../../../sim/world/world.js'
 import { call } from '../../support/sim-terminal.js'
-import { registerSelfTests } from '../../../sim/self-tests/register.js'
+import { registerSelfTests } from '../../self-tests/register.js'
 
 registerSelfTests()
 

@@ -1,14 +1,14 @@
 import { shrink } from '../../../sim/runs/shrink.js'
-import { bugSearchPlan } from '../../../sim/self-tests/experiments/negative-controls.js'
+import { bugSearchPlan } from '../../self-tests/experiments/negative-controls.js'
 import { type Outcome, run, scenario } from '../../../sim/index.js'
 import { compareTwins } from '../../../sim/runs/twins.js'
 import { EMPTY_PLAN, type Plan } from '../../../sim/plans/plan.js'
-import { explore } from '../../../sim/self-tests/exhaustive/explore.js'
+import { explore } from '../../self-tests/exhaustive/explore.js'
 import { planOf } from '../../../sim/scenarios/scenario.js'
 import { readScenario } from '../../../sim/scenarios/scenario-file.js'
 import t from 'tap'
 import { rounds } from '../../support/rounds.js'
-import { registerSelfTests } from '../../../sim/self-tests/register.js'
+import { registerSelfTests } from '../../self-tests/register.js'
 
 registerSelfTests()
 

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { bugSearchPlan } from '../../../sim/self-tests/experiments/negative-controls.js'
+import { bugSearchPlan } from '../../self-tests/experiments/negative-controls.js'
 import { run } from '../../../sim/index.js'
 import { EMPTY_PLAN, type Plan } from '../../../sim/plans/plan.js'
 import { decodeToken, encodeToken } from '../../../sim/runs/token.js'

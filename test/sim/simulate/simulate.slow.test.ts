@@ -5,7 +5,7 @@ import type { Cluster } from '../../../lib/cluster/index.js'
 import { PASS, simulate, SimulatedWorld } from '../../../sim/index.js'
 import type { SafetyCheckRunner } from '../../../sim/checks/index.js'
 import { componentsOf } from '../../support/components.js'
-import { injectBug } from '../../../sim/self-tests/plants/index.js'
+import { injectBug } from '../../self-tests/plants/index.js'
 import { bridge } from '../../support/bridge.js'
 
 const sees = (clusters: readonly Cluster[], count: number): boolean => {

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { perform } from '../../../sim/runs/perform.js'
 import { modulePlan } from '../../../sim/runs/module-run.js'
-import { USER_CODE_SWEEPS } from '../../../sim/self-tests/user-code/user-code-sweeps.js'
+import { USER_CODE_SWEEPS } from '../../self-tests/user-code/user-code-sweeps.js'
 import { rounds } from '../../support/rounds.js'
 import { call } from '../../support/sim-terminal.js'
 

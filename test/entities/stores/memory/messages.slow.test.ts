@@ -11,7 +11,7 @@ import {
   MAX_EVICTIONS,
   type View,
 } from '../../../../lib/entities/stores/replication/index.js'
-import { replicaOf } from '../../../../sim/self-tests/plants/replica-of.js'
+import { replicaOf } from '../../../self-tests/plants/replica-of.js'
 import { errorOf } from '../../members.js'
 import { endLinks, type Host, keysUpTo, type Tables, withTables } from './memory-tables.js'
 

@@ -11,7 +11,7 @@ import {
 } from '../../../../lib/entities/index.js'
 import { FloorSampler } from '../../../../lib/entities/calls/floor-sampler.js'
 import { parseRecord } from '../../../../lib/entities/records/record-parser.js'
-import { replace } from '../../../../sim/self-tests/plants/plant.js'
+import { replace } from '../../../self-tests/plants/plant.js'
 import { type Members, type World, keyOn, never, sleep, withMembers } from '../../members.js'
 import { RewindingDatabase } from './rewinding-database.js'
 

@@ -1,5 +1,5 @@
 import type { RegisteredEntities } from '../../../../lib/entities/index.js'
-import { oneOf } from '../../../../sim/self-tests/entities/workload.js'
+import { oneOf } from '../../../self-tests/entities/workload.js'
 import { forbid } from '../../../../sim/histories/forbid.js'
 import { simulate } from '../../../../sim/index.js'
 import { Members } from '../../members.js'

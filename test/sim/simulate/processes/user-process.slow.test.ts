@@ -18,7 +18,7 @@ import {
   type SimulatedNode,
   type SimulateOptions,
 } from '../../../../sim/index.js'
-import { injectBug } from '../../../../sim/self-tests/plants/index.js'
+import { injectBug } from '../../../self-tests/plants/index.js'
 import { virtualGlobals } from '../../../../sim/simulate/replacements/virtual-globals.js'
 
 // Tests the environment of a simulated process: its clock, timers, HTTP requests and disk.

@@ -15,7 +15,7 @@ import { World } from '../../../../sim/world/world.js'
 // Tests of rings on simulated nodes, which run the production ownership code and protocol engines
 // under faults.
 
-// The ring scenarios run in scenarios.test.ts, and with many seeds in test/sim/self-tests/exhaustive/ownership-search.release.slow.test.ts.
+// The ring scenarios run in scenarios.test.ts, and with many seeds in test/self-tests/tests/exhaustive/ownership-search.release.slow.test.ts.
 
 t.test('the ring section of a scenario file is parsed and validated', async (t) => {
   const { plan } = readScenario('ring: { mode: lease, slots: 16, replicas: 3 }', 'x.yaml')
