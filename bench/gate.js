@@ -131,7 +131,7 @@ function lookupRatio() {
 }
 
 function leaseRecoveryRatio() {
-  const args = ['--import=./test/typescript.mjs', 'test/adapters/lease-stores.real.test.ts']
+  const args = ['--import=./test/typescript.mjs', 'test/databases/lease-stores.real.test.ts']
   const env = { ...process.env, TAP_FAIL_SKIP: '1', TAP_TIMEOUT: '600' }
   const output = execFileSync(process.execPath, args, { env, encoding: 'utf8' })
   const durations = [...output.matchAll(/resumes after (\d+) ms/g)].map(([, ms]) => Number(ms))

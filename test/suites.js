@@ -36,7 +36,8 @@ export function processOf(file) {
   if (kind !== 'quick') return file
   // Loading gyre/entities replaces defaults of these layers.
   if (isIn(file, 'base', 'runtime')) return 'quick/base'
-  if (isIn(file, 'entities', 'adapters', 'cli', 'observe', 'terminal')) return 'quick/entities'
+  if (isIn(file, 'entities', 'adapters', 'databases', 'cli', 'observe', 'terminal'))
+    return 'quick/entities'
   return isIn(file, 'cluster', 'self-tests', 'sim', 'site', 'transcripts')
     ? 'quick/cluster'
     : 'quick/other'
@@ -45,7 +46,7 @@ export function processOf(file) {
 function slowProcessOf(file) {
   // V8 discards the coverage data of a whole process when a debugger detaches.
   if (file === 'test/sim/exec/debugger.slow.test.ts') return file
-  if (/^test\/entities\/(stores|trouble)\//.test(file)) return 'slow/stores'
+  if (/^test\/(databases|entities\/(stores|trouble))\//.test(file)) return 'slow/stores'
   if (file.startsWith('test/self-tests/tests/entities/')) return 'slow/entity-sweeps'
   if (file.startsWith('test/self-tests/tests/exhaustive/')) return 'slow/searches'
   if (isIn(file, 'entities')) return 'slow/entities'

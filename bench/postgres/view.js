@@ -1,7 +1,7 @@
 // Compares the server's CPU time for the report of docs/guides/entity-queries.md with that for a plain cast.
 // Exits with code 1 if the report takes more than six times as long.
 import pg from 'pg'
-import { postgresStore } from '../../lib/adapters/postgres/index.js'
+import { postgresStore } from '../../lib/databases/postgres/index.js'
 import { sqlWith } from '../../test/docs/entity-queries.js'
 import { startPostgres } from '../../test/support/postgres.js'
 import { cpuMicrosOf } from './server.js'

@@ -1,10 +1,10 @@
 import t, { type Test } from 'tap'
 import { checkOptionNames } from '../../lib/base/option-validation.js'
-import { objectGuard, sqlGuard } from '../../lib/adapters/guards.js'
+import { objectGuard, sqlGuard } from '../../lib/databases/guards.js'
 import { fetchOnRing, httpOnRing } from '../../lib/adapters/http/index.js'
 import { openSwarm } from '../../lib/adapters/hyperswarm/index.js'
 import { joinCluster } from '../../lib/index.js'
-import { postgresLeases } from '../../lib/adapters/postgres/index.js'
+import { postgresLeases } from '../../lib/databases/postgres/index.js'
 import { Ring } from '../../lib/rings/placement/index.js'
 import { simulate } from '../../sim/index.js'
 

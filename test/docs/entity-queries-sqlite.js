@@ -1,5 +1,5 @@
 import { createRequire } from 'node:module'
-import { sqliteStore } from '../../lib/entities/stores/sqlite/index.js'
+import { sqliteStore } from '../../lib/databases/sqlite/index.js'
 import { checkView, sqlWith } from './entity-queries.js'
 
 // entity-queries.real.test.ts runs this file on a Node.js that has `node:sqlite`.

@@ -97,9 +97,9 @@ t.test('extensions without access to the internals use only the published types'
   // The built-in stores also receive optional hints, which a wrapper must not be able to pass on.
   cpSync(BUILT_IN_STORE, join(dir, BUILT_IN_STORE))
   writeFileSync(
-    join(dir, 'lib/entities/stores/batching/hints.ts'),
-    `import type {} from '../entity-store.js'
-declare module '../entity-store.js' {
+    join(dir, 'lib/databases/batching/hints.ts'),
+    `import type {} from '../../entities/stores/entity-store.js'
+declare module '../../entities/stores/entity-store.js' {
   interface KeyPageRequest { slots?: readonly number[] | undefined; containing?: string | undefined; order?: string | undefined }
   interface KeyPage { continuity?: unknown }
   interface EntityStore { builtInOpen?: EntityStore['open'] | undefined }
@@ -113,7 +113,7 @@ declare module '../entity-store.js' {
   )
   // The database seeds tell a member its own address, and whether their list may be incomplete.
   writeFileSync(
-    join(dir, 'lib/adapters/postgres/seed-hints.ts'),
+    join(dir, 'lib/databases/postgres/seed-hints.ts'),
     `import type {} from '../../index.js'
 declare module '../../membership/discovery/discovery.js' {
   interface Discovery { gyreRegistry?: unknown }

@@ -4,8 +4,8 @@ import { createRequire } from 'node:module'
 import type { Redis as IoRedis } from 'ioredis'
 import type pg from 'pg'
 import type postgres from 'postgres'
-import type { PostgresPoolStoreOptions } from '../../lib/adapters/postgres/index.js'
-import type { RedisClientStoreOptions } from '../../lib/adapters/redis/index.js'
+import type { PostgresPoolStoreOptions } from '../../lib/databases/postgres/index.js'
+import type { RedisClientStoreOptions } from '../../lib/databases/redis/index.js'
 
 // Creates database clients by running the guide's own code, so that the tests follow the guide.
 

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { seedRegistry } from '../../../lib/adapters/seed-registry.js'
+import { seedRegistry } from '../../../lib/databases/seed-registry.js'
 import { newKey } from '../../../lib/index.js'
 import { simulate } from '../../../sim/index.js'
 import { rounds } from '../../support/rounds.js'

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { Cluster as RedisCluster, Redis } from 'ioredis'
 import t, { type Test } from 'tap'
-import { redisStore } from '../../../lib/adapters/redis/index.js'
+import { redisStore } from '../../../lib/databases/redis/index.js'
 import { run } from '../../../lib/cli/dispatch.js'
 import {
   type EntityStore,

@@ -1,6 +1,6 @@
 import pg from 'pg'
 import t from 'tap'
-import { postgresStore } from '../../../lib/adapters/postgres/index.js'
+import { postgresStore } from '../../../lib/databases/postgres/index.js'
 import { entities } from '../../../lib/entities/index.js'
 import { noPostgres, startPostgres } from '../../support/postgres.js'
 import { cluster } from '../../support/real-cluster.js'

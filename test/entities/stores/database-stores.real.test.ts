@@ -11,8 +11,8 @@ import {
   type KeyPage,
   type KeyPageRequest,
 } from '../../../lib/entities/index.js'
-import { postgresStore, type Query } from '../../../lib/adapters/postgres/index.js'
-import { redisStore, type Evaluate } from '../../../lib/adapters/redis/index.js'
+import { postgresStore, type Query } from '../../../lib/databases/postgres/index.js'
+import { redisStore, type Evaluate } from '../../../lib/databases/redis/index.js'
 import { freePort } from '../../support/free-port.js'
 import { noBouncer, noPostgres, startBouncer, startPostgres } from '../../support/postgres.js'
 import { noRedis, startRedis } from '../../support/redis.js'

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { encodeText, listFromIndex } from '../../../lib/entities/stores/batching/index.js'
+import { encodeText, listFromIndex } from '../../../lib/databases/batching/index.js'
 import { fc } from '../../support/fast-check.js'
 
 const HASH_MARK = '"sha256:'

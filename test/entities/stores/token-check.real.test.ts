@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import pg from 'pg'
 import t from 'tap'
-import { postgresStore } from '../../../lib/adapters/postgres/index.js'
+import { postgresStore } from '../../../lib/databases/postgres/index.js'
 import '../../support/children.js'
 import { noPostgres, startPostgres } from '../../support/postgres.js'
 

@@ -1,6 +1,6 @@
 import t from 'tap'
 import type { GyreError } from '../../../../lib/base/error.js'
-import { StaleTokenError } from '../../../../lib/adapters/guards.js'
+import { StaleTokenError } from '../../../../lib/databases/guards.js'
 import type { ClusterRingOptions, SlotContext } from '../../../../lib/index.js'
 import { OwnershipTermGenerator, termMs } from '../../../../lib/rings/ownership/model/term.js'
 import { withRings } from '../with-rings.js'

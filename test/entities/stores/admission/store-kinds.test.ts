@@ -6,8 +6,8 @@ import {
   kindOfLabel,
   precedes,
 } from '../../../../lib/entities/stores/admission/store-kinds.js'
-import { postgresStore } from '../../../../lib/entities/stores/postgres/index.js'
-import { redisStore } from '../../../../lib/entities/stores/redis/index.js'
+import { postgresStore } from '../../../../lib/databases/postgres/store/index.js'
+import { redisStore } from '../../../../lib/databases/redis/store/index.js'
 import { never } from '../../members.js'
 
 const HOSTS: HostOptions[] = ['postgres', 'redis', 'sqlite', 'a-later-kind', 'memory'].flatMap(

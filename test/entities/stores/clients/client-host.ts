@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { postgresLeases, postgresStore } from '../../../../lib/adapters/postgres/index.js'
-import { redisLeases, redisStore } from '../../../../lib/adapters/redis/index.js'
+import { postgresLeases, postgresStore } from '../../../../lib/databases/postgres/index.js'
+import { redisLeases, redisStore } from '../../../../lib/databases/redis/index.js'
 import { joinCluster } from '../../../../lib/index.js'
 import { guideClient, guidePool } from '../../../support/guide-clients.js'
 import { until } from '../../../support/until.js'

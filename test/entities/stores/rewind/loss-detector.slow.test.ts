@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import t from 'tap'
-import { redisStore } from '../../../../lib/adapters/redis/index.js'
+import { redisStore } from '../../../../lib/databases/redis/index.js'
 import { backupServiceOf } from '../../../../lib/entities/backups/index.js'
 import {
   Entity,

@@ -1,7 +1,7 @@
 import { Redis } from 'ioredis'
 import t from 'tap'
 import { Entity, EntityTask, entities } from '../../../../lib/entities/index.js'
-import { redisStore } from '../../../../lib/entities/stores/redis/redis-store.js'
+import { redisStore } from '../../../../lib/databases/redis/store/redis-store.js'
 import { joinCluster } from '../../../../lib/index.js'
 import { noRedis, startRedis } from '../../../support/redis.js'
 import { until } from '../../../support/until.js'

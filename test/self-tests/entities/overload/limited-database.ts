@@ -4,7 +4,7 @@ import {
   type Change,
   type RowServer,
   resolveTimeout,
-} from '../../../../lib/entities/stores/batching/index.js'
+} from '../../../../lib/databases/batching/index.js'
 import type { SimulatedNode } from '../../../../sim/simulate/world/simulated-node.js'
 import type { SimulatedWorld } from '../../../../sim/simulate/world/simulated-world.js'
 
