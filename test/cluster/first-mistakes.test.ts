@@ -1,7 +1,7 @@
 import t from 'tap'
 import { schedule } from '../../lib/adapters/cron/index.js'
 import { httpOnRing } from '../../lib/adapters/http/index.js'
-import { cacheOnRing } from '../../lib/cache.js'
+import { cacheOnRing } from '../../lib/cache/index.js'
 import { runAdminCommand } from '../../lib/cli/admin/admin-commands.js'
 import { resolveSettings } from '../../lib/cluster/joining/cluster-options.js'
 import { objectsOnRing } from '../../lib/objects/index.js'

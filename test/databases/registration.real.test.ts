@@ -12,7 +12,7 @@ import { createAdapter, createEmitter } from '../../lib/adapters/socket-io/index
 import { userContext } from '../../lib/base/user-context.js'
 import { joinCluster } from '../../lib/index.js'
 import { exportMetrics, observe } from '../../lib/observe/index.js'
-import { cacheOnRing } from '../../lib/cache.js'
+import { cacheOnRing } from '../../lib/cache/index.js'
 
 // The tests run the source code, so the built package is a second copy of gyre.
 

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { cacheOnRing } from '../../../lib/cache.js'
+import { cacheOnRing } from '../../../lib/cache/index.js'
 import { json } from '../../../lib/index.js'
 import { simulate } from '../../../sim/index.js'
 

@@ -3,7 +3,7 @@ import t from 'tap'
 import { httpOnRing, pathPart } from '../../../lib/adapters/http/index.js'
 import { HiddenQueue } from '../../../lib/base/hidden-queue.js'
 import { MinHeap } from '../../../lib/base/min-heap.js'
-import { cacheOnRing } from '../../../lib/cache.js'
+import { cacheOnRing } from '../../../lib/cache/index.js'
 import { simulate } from '../../../sim/index.js'
 
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms))

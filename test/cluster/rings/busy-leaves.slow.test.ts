@@ -1,5 +1,5 @@
 import t from 'tap'
-import { cacheOnRing } from '../../../lib/cache.js'
+import { cacheOnRing } from '../../../lib/cache/index.js'
 import { Entity, entities } from '../../../lib/entities/index.js'
 import { keysOf, outcomeOf } from './requests.js'
 import { failuresDuring, leaveAndExit, query } from './slow-code.js'

@@ -1,6 +1,6 @@
 import t from 'tap'
 import type { Cluster, GyreError } from '../../../../lib/index.js'
-import { cacheOnRing } from '../../../../lib/cache.js'
+import { cacheOnRing } from '../../../../lib/cache/index.js'
 import { LazyAbortSignal } from '../../../../lib/runtime/index.js'
 import { NOTHING, gate, keysOf, outcomeOf } from '../requests.js'
 import { withRings } from '../with-rings.js'

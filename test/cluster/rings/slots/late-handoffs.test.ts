@@ -1,5 +1,5 @@
 import t from 'tap'
-import { cacheOnRing } from '../../../../lib/cache.js'
+import { cacheOnRing } from '../../../../lib/cache/index.js'
 import type { ClusterRing, SlotContext } from '../../../../lib/index.js'
 import { simulate } from '../../../../sim/index.js'
 import { withRings } from '../with-rings.js'

@@ -1,16 +1,16 @@
-import { GyreError } from './base/error.js'
-import { HiddenQueue, QueueTooLongError } from './base/hidden-queue.js'
+import { GyreError } from '../base/error.js'
+import { HiddenQueue, QueueTooLongError } from '../base/hidden-queue.js'
 import {
   type OptionSpecs,
   checkOptionNames,
   resolveOptions,
   checkRingArgument,
-} from './base/option-validation.js'
-import { registerAll } from './base/register-all.js'
-import { CopyInvalidator } from './caching/copy-invalidator.js'
-import { type LoadTimeout, LoadingCache } from './caching/loading-cache.js'
-import type { ClusterRing, Codec, RouteHandler, RoutedRequest } from './index.js'
-import { IncomingRoutedRequest, exactResults } from './internal.js'
+} from '../base/option-validation.js'
+import { registerAll } from '../base/register-all.js'
+import { CopyInvalidator } from './copy-invalidator.js'
+import { type LoadTimeout, LoadingCache } from './loading-cache.js'
+import type { ClusterRing, Codec, RouteHandler, RoutedRequest } from '../index.js'
+import { IncomingRoutedRequest, exactResults } from '../internal.js'
 
 export interface CacheOptions<T> {
   /**

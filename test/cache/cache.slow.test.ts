@@ -1,8 +1,8 @@
 import t from 'tap'
-import { cacheOnRing } from '../lib/cache.js'
-import { simulate } from '../sim/index.js'
-import { fc } from './support/fast-check.js'
-import { rounds } from './support/rounds.js'
+import { cacheOnRing } from '../../lib/cache/index.js'
+import { simulate } from '../../sim/index.js'
+import { fc } from '../support/fast-check.js'
+import { rounds } from '../support/rounds.js'
 
 const MEMBERS = 3
 const delays = fc.oneof(fc.nat(3), fc.nat(60), fc.nat(500))

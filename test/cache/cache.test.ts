@@ -1,7 +1,7 @@
 import t from 'tap'
-import { cacheOnRing, type CacheOptions } from '../lib/cache.js'
-import type { SimulatedWorld } from '../sim/index.js'
-import { withRings } from './cluster/rings/with-rings.js'
+import { cacheOnRing, type CacheOptions } from '../../lib/cache/index.js'
+import type { SimulatedWorld } from '../../sim/index.js'
+import { withRings } from '../cluster/rings/with-rings.js'
 
 /** Creates a fake store that counts its loads and has one version number for all keys. */
 function store(world: SimulatedWorld) {
