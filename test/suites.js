@@ -36,7 +36,7 @@ export function processOf(file) {
   if (kind !== 'quick') return file
   // Loading gyre/entities replaces defaults of these layers.
   if (isIn(file, 'base', 'runtime')) return 'quick/base'
-  if (isIn(file, 'entities', 'adapters', 'databases', 'cli', 'observe', 'terminal'))
+  if (isIn(file, 'entities', 'adapters', 'databases', 'cli', 'observe', 'schedules', 'terminal'))
     return 'quick/entities'
   return isIn(file, 'cluster', 'self-tests', 'sim', 'site', 'transcripts')
     ? 'quick/cluster'

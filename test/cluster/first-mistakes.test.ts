@@ -1,5 +1,5 @@
 import t from 'tap'
-import { schedule } from '../../lib/adapters/cron/index.js'
+import { schedule } from '../../lib/schedules/index.js'
 import { httpOnRing } from '../../lib/adapters/http/index.js'
 import { cacheOnRing } from '../../lib/cache/index.js'
 import { runAdminCommand } from '../../lib/cli/admin/admin-commands.js'

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { schedule } from '../../lib/adapters/cron/index.js'
+import { schedule } from '../../lib/schedules/index.js'
 import {
   Entity,
   EntityLog,

@@ -1,4 +1,4 @@
-import { schedule } from '../../../../lib/adapters/cron/index.js'
+import { schedule } from '../../../../lib/schedules/index.js'
 import { Entity, EntityTask, entities, queue } from '../../../../lib/entities/index.js'
 import { simulate } from '../../../../sim/index.js'
 import { SharedStore } from '../../../support/accounts.js'

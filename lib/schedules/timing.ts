@@ -1,7 +1,7 @@
 import { Cron, CronPattern } from 'croner'
 import { LRU } from 'tiny-lru'
-import { badOption, errorMessage } from '../../base/error.js'
-import { formatValue } from '../../base/option-validation.js'
+import { badOption, errorMessage } from '../base/error.js'
+import { formatValue } from '../base/option-validation.js'
 
 /** The part of a schedule's declaration that decides when its job runs. */
 export interface Timing {

@@ -1,8 +1,8 @@
 import { once } from 'node:events'
 import t from 'tap'
-import { adapterLines } from '../../../lib/cli/adapter-figures.js'
-import { exportMetrics } from '../../../lib/observe/index.js'
-import { never, sleep } from '../../entities/members.js'
+import { adapterLines } from '../../lib/cli/adapter-figures.js'
+import { exportMetrics } from '../../lib/observe/index.js'
+import { never, sleep } from '../entities/members.js'
 import { gapsOf, withFleet } from './fleet.js'
 
 const DAY_S = 86_400

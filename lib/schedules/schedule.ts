@@ -1,14 +1,14 @@
-import { badOption } from '../../base/error.js'
+import { badOption } from '../base/error.js'
 import {
   type NamesOf,
   checkOption,
   checkOptionNames,
   formatValue,
-} from '../../base/option-validation.js'
-import { attached } from '../../base/package-copies.js'
-import type { EntityStore } from '../../entities/index.js'
-import { TASK_NAME } from '../../entities/internal.js'
-import type { Cluster } from '../../index.js'
+} from '../base/option-validation.js'
+import { attached } from '../base/package-copies.js'
+import type { EntityStore } from '../entities/index.js'
+import { TASK_NAME } from '../entities/internal.js'
+import type { Cluster } from '../index.js'
 import { Scheduler } from './scheduler.js'
 import { checkTiming } from './timing.js'
 

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { nextTime } from '../../../lib/adapters/cron/index.js'
+import { nextTime } from '../../lib/schedules/index.js'
 
 const next = (expression, after, timezone?) =>
   new Date(nextTime(expression, { timezone, after: new Date(after) })).toISOString()

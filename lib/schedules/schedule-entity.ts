@@ -4,8 +4,8 @@ import {
   EntityTask,
   type TaskContext,
   type TaskOutcome,
-} from '../../entities/index.js'
-import { continueIds, idsAtOfEndedTask, keepFailedTask } from '../../entities/internal.js'
+} from '../entities/index.js'
+import { continueIds, idsAtOfEndedTask, keepFailedTask } from '../entities/internal.js'
 import { type Timetable, changeTiming, nextDueTime, takeDueTime } from './timetable.js'
 import { type Timing, isSameTiming } from './timing.js'
 

@@ -1,10 +1,10 @@
 import * as fc from 'fast-check'
 import t from 'tap'
-import { schedule } from '../../../lib/adapters/cron/index.js'
-import { changeTiming, takeDueTime } from '../../../lib/adapters/cron/timetable.js'
-import { checkTiming, latestTime, nextTime } from '../../../lib/adapters/cron/timing.js'
-import { memoryStore } from '../../../lib/entities/index.js'
-import { withMembers } from '../../entities/members.js'
+import { schedule } from '../../lib/schedules/index.js'
+import { changeTiming, takeDueTime } from '../../lib/schedules/timetable.js'
+import { checkTiming, latestTime, nextTime } from '../../lib/schedules/timing.js'
+import { memoryStore } from '../../lib/entities/index.js'
+import { withMembers } from '../entities/members.js'
 
 const HOUR_MS = 3_600_000
 const timingOf = (expression, timezone = 'UTC', missed = 'all') => ({

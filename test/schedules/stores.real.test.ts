@@ -3,10 +3,10 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { stopExample } from '../../support/example-process.js'
-import { noPostgres, startPostgres } from '../../support/postgres.js'
-import { noRedis, startRedis } from '../../support/redis.js'
-import { until } from '../../support/until.js'
+import { stopExample } from '../support/example-process.js'
+import { noPostgres, startPostgres } from '../support/postgres.js'
+import { noRedis, startRedis } from '../support/redis.js'
+import { until } from '../support/until.js'
 
 async function serve(t, start, field) {
   const server = await start()
@@ -31,7 +31,7 @@ for (const [kind, { skip, open }] of Object.entries<any>(STORES)) {
     t.teardown(() => members.forEach(({ child }) => child.kill('SIGKILL')))
     const start = async () => {
       const seed = [...members].at(-1)?.endpoint ?? ''
-      const args = ['test/adapters/cron/member.js', ledger, seed, kind, address]
+      const args = ['test/schedules/member.js', ledger, seed, kind, address]
       const member: any = {
         child: spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] }),
       }

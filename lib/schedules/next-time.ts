@@ -1,4 +1,4 @@
-import { checkOption, checkOptionNames } from '../../base/option-validation.js'
+import { checkOption, checkOptionNames } from '../base/option-validation.js'
 import { checkTiming, nextTime as nextDueTime } from './timing.js'
 
 /** Every valid expression has a later time than the last of these, which is in the year 2900. */

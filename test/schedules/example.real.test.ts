@@ -1,6 +1,6 @@
 import t from 'tap'
-import { startExample, stopExample } from '../../support/example-process.js'
-import { until } from '../../support/until.js'
+import { startExample, stopExample } from '../support/example-process.js'
+import { until } from '../support/until.js'
 
 t.test(
   'the cron example keeps running its job after the owner is killed, and skips no time',

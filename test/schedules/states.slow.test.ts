@@ -1,6 +1,6 @@
 import t from 'tap'
-import { scheduleLines } from '../../../lib/cli/schedule-lines.js'
-import { sleep } from '../../entities/members.js'
+import { scheduleLines } from '../../lib/cli/schedule-lines.js'
+import { sleep } from '../entities/members.js'
 import { withFleet } from './fleet.js'
 
 const DAY_S = 86_400

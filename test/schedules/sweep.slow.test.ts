@@ -1,7 +1,7 @@
 import t from 'tap'
-import { ScheduleEntity } from '../../../lib/adapters/cron/schedule-entity.js'
-import { sleep } from '../../entities/members.js'
-import { rounds } from '../../support/rounds.js'
+import { ScheduleEntity } from '../../lib/schedules/schedule-entity.js'
+import { sleep } from '../entities/members.js'
+import { rounds } from '../support/rounds.js'
 import { withFleet } from './fleet.js'
 
 // Disturbs four members at random, and judges only the ledger to which their jobs report.

@@ -1,4 +1,4 @@
-import type { AdapterProblem, AdapterStatus } from '../../index.js'
+import type { AdapterProblem, AdapterStatus } from '../index.js'
 import type { ScheduleSummary } from './schedule-entity.js'
 import { type Timing, isSameTiming, isTiming } from './timing.js'
 

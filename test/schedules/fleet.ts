@@ -1,6 +1,6 @@
-import { schedule } from '../../../lib/adapters/cron/index.js'
-import { simulate } from '../../../sim/index.js'
-import { sleep } from '../../entities/members.js'
+import { schedule } from '../../lib/schedules/index.js'
+import { simulate } from '../../sim/index.js'
+import { sleep } from '../entities/members.js'
 
 /** Simulated members that declare schedules, and the ledger outside them to which their jobs report. */
 export class Fleet {

@@ -1,6 +1,6 @@
 import { setImmediate as tick } from 'node:timers/promises'
 import t from 'tap'
-import { HostDocuments } from '../../../lib/adapters/cron/host-documents.js'
+import { HostDocuments } from '../../lib/schedules/host-documents.js'
 
 /** Returns the documents of directly connected hosts, and a function that lets those hosts exchange them. */
 function connect(ids: string[], speaks = 2) {

@@ -1,5 +1,5 @@
-import { speaksVersion1 } from '../../base/wire-version.js'
-import type { Member, RingPeers } from '../../index.js'
+import { speaksVersion1 } from '../base/wire-version.js'
+import type { Member, RingPeers } from '../index.js'
 
 /** The time that each host adds between two deliveries to one peer, so that traffic does not grow quadratically. */
 const SPACING_PER_HOST_MS = 100
