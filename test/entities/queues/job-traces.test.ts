@@ -1,5 +1,5 @@
 import t from 'tap'
-import { traceMessages } from '../../../lib/adapters/opentelemetry/index.js'
+import { traceMessages } from '../../../lib/observe/opentelemetry/index.js'
 import { simulate } from '../../../sim/index.js'
 import { asUser, currentTrace, startTracing } from '../../support/traces.js'
 import { Members, sleep } from '../members.js'

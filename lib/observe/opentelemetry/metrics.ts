@@ -6,7 +6,7 @@ import {
   metrics,
 } from '@opentelemetry/api'
 import type { Cluster } from '../../index.js'
-import { FAMILIES, type Family } from '../../observe/index.js'
+import { FAMILIES, type Family } from '../metrics.js'
 
 /** By default, the SDK merges the further series of an instrument into one overflow series. */
 const SDK_MAX_SERIES = 1_999

@@ -1,7 +1,7 @@
 import { SpanStatusCode } from '@opentelemetry/api'
 import { MeterProvider, MetricReader } from '@opentelemetry/sdk-metrics'
 import t from 'tap'
-import { meterCluster, traceMessages } from '../../../lib/adapters/opentelemetry/index.js'
+import { meterCluster, traceMessages } from '../../../lib/observe/opentelemetry/index.js'
 import { Entity, EntityTask, entities, memoryStore } from '../../../lib/entities/index.js'
 import { exportMetrics } from '../../../lib/observe/index.js'
 import { simulate } from '../../../sim/index.js'

@@ -15,7 +15,7 @@ import { InMemorySpanExporter, SimpleSpanProcessor, TracerProvider } from '@open
 import t from 'tap'
 import { Entity, EntityTask, entities, memoryStore } from '../../../lib/entities/index.js'
 import { observe } from '../../../lib/observe/index.js'
-import { meterCluster, traceMessages } from '../../../lib/adapters/opentelemetry/index.js'
+import { meterCluster, traceMessages } from '../../../lib/observe/opentelemetry/index.js'
 import { cluster } from '../../support/real-cluster.js'
 import { until } from '../../support/until.js'
 

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { meterCluster } from '../../../lib/adapters/opentelemetry/index.js'
+import { meterCluster } from '../../../lib/observe/opentelemetry/index.js'
 import { simulate } from '../../../sim/index.js'
 
 /** A meter that retains nothing, so that each collection shows exactly what gyre has observed. */
