@@ -1,6 +1,6 @@
 import { useRef, useState } from 'preact/hooks'
-import { pausedSchedulesCaveat } from '../lib/base/schedule-state.ts'
-import { KEPT_SLOTS, keptRings, pausedTypesCaveat } from '../lib/base/status-caveats.ts'
+import { pausedSchedulesCaveat } from '../lib/base/status/schedule-state.ts'
+import { KEPT_SLOTS, keptRings, pausedTypesCaveat } from '../lib/base/status/status-caveats.ts'
 import { type ActionRequest, undoDrain } from './actions.tsx'
 import {
   compare,

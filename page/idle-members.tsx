@@ -1,4 +1,4 @@
-import { keptRings } from '../lib/base/status-caveats.ts'
+import { keptRings } from '../lib/base/status/status-caveats.ts'
 import { isWithdrawn, type Pages, type Status } from './data.ts'
 import { Id, Ids } from './id.tsx'
 

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
-import { drainState } from '../lib/base/status-caveats.ts'
+import { drainState } from '../lib/base/status/status-caveats.ts'
 import { type ActionRequest, undoDrain } from './actions.tsx'
 import { compare, isLeaving, isLive, isWithdrawn, read, formatDuration } from './data.ts'
 import type { MemberStatus, Pages, RingStatus, Status } from './data.ts'

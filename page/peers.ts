@@ -1,6 +1,10 @@
 // Some problems, such as failing workers, are known only to the member that has them.
 import { useRef, useState } from 'preact/hooks'
-import { type SharedProblem, describeParts, sharedProblems } from '../lib/base/shared-problems.ts'
+import {
+  type SharedProblem,
+  describeParts,
+  sharedProblems,
+} from '../lib/base/status/shared-problems.ts'
 import { compare, isLive, read, type Status, type Trouble } from './data.ts'
 import { FAILURES, type TypeFigures } from './entity-figures.ts'
 import { usePolling } from './polling.ts'

@@ -1,6 +1,6 @@
 // The questions that a user can ask about a ring. Their answers follow the changes of the ring.
 import { useEffect, useState } from 'preact/hooks'
-import { type KeyOwners, describeOwners } from '../lib/base/key-owner.ts'
+import { type KeyOwners, describeOwners } from '../lib/base/status/key-owner.ts'
 import { type RingStatus, formatSlots, read } from './data.ts'
 import { usePolling } from './polling.ts'
 

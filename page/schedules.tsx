@@ -4,7 +4,7 @@ import {
   type ScheduleGauges,
   lastOutcome,
   scheduleState,
-} from '../lib/base/schedule-state.ts'
+} from '../lib/base/status/schedule-state.ts'
 import { type Status, compare, formatDuration } from './data.ts'
 import { formatTime } from './entity-data.ts'
 import type { FigureHistory } from './entity-figures.ts'

@@ -2,7 +2,7 @@ import {
   LITERAL_STAR,
   describeEmptyGroup,
   describeUnknownName,
-} from '../lib/base/task-rule-text.ts'
+} from '../lib/base/status/task-rule-text.ts'
 import { read } from './data.ts'
 import { ENTITY_TIMEOUT_MS, post } from './entity-route.ts'
 

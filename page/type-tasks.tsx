@@ -1,6 +1,6 @@
 import type { ComponentChild } from 'preact'
 import { useContext, useEffect, useState } from 'preact/hooks'
-import { describeRate } from '../lib/base/task-rule-text.ts'
+import { describeRate } from '../lib/base/status/task-rule-text.ts'
 import { AdminToken } from './admin-token.tsx'
 import { ConfirmDialog } from './confirm-dialog.tsx'
 import { formatDuration } from './data.ts'

@@ -1,5 +1,5 @@
 import { GyreError } from '../base/error.js'
-import { HiddenQueue, QueueTooLongError } from '../base/hidden-queue.js'
+import { HiddenQueue, QueueTooLongError } from '../base/load/hidden-queue.js'
 import {
   type OptionSpecs,
   checkOptionNames,

@@ -1,6 +1,6 @@
 import { LRU } from 'tiny-lru'
 import type { GyreError } from '../base/error.js'
-import type { MemoryAccount, Reclaimable } from '../base/memory-account.js'
+import type { MemoryAccount, Reclaimable } from '../base/load/memory-account.js'
 
 /** The part of a ring's clock that the cache uses. */
 export interface CacheClock {

@@ -1,4 +1,4 @@
-import { keptRings } from '../base/status-caveats.js'
+import { keptRings } from '../base/status/status-caveats.js'
 import type { ClusterStatus, MemberStatus } from '../cluster/index.js'
 import { type StatusSummary, abbreviateIds } from './status-summary.js'
 

@@ -1,4 +1,4 @@
-import { type ScheduleGauges, lastOutcome, scheduleState } from '../base/schedule-state.js'
+import { type ScheduleGauges, lastOutcome, scheduleState } from '../base/status/schedule-state.js'
 import type { AdapterStatus } from '../cluster/index.js'
 import { formatDuration } from '../terminal/index.js'
 

@@ -1,5 +1,5 @@
 import { hash32String } from '../base/hash.js'
-import { describeParts, sharedProblems } from '../base/shared-problems.js'
+import { describeParts, sharedProblems } from '../base/status/shared-problems.js'
 import type { AdapterStatus, ClusterStatus, Trouble } from '../cluster/index.js'
 import { formatDuration } from '../terminal/index.js'
 

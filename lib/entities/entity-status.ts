@@ -1,5 +1,5 @@
 import { shellQuote } from '../base/printable.js'
-import { PROBLEMS_REPEAT_MS, PROBLEMS_TOPIC } from '../base/problems-topic.js'
+import { PROBLEMS_REPEAT_MS, PROBLEMS_TOPIC } from '../base/status/problems-topic.js'
 import type { AdapterProblem, AdapterStatus, Cluster, ClusterRing } from '../index.js'
 import { NEWER_STATE_ADVICE, UNKNOWN_NAME_ADVICE } from './calls/deploy-advice.js'
 import type { EntityClient } from './client/entity-client.js'

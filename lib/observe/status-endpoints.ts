@@ -1,9 +1,9 @@
 import { performance } from 'node:perf_hooks'
 import { clearTimeout, setTimeout } from 'node:timers'
-import { ADMIN_ADDRESS_TOPIC } from '../base/admin-address.js'
+import { ADMIN_ADDRESS_TOPIC } from '../base/status/admin-address.js'
 import { endpointOf, parseEndpoint, splitEndpoint } from '../base/endpoint.js'
 import { GyreError } from '../base/error.js'
-import { describeOwner } from '../base/key-owner.js'
+import { describeOwner } from '../base/status/key-owner.js'
 import type { Agreement, Cluster, ClusterRing, Endpoint, StatusAnswer } from '../index.js'
 import type { MembershipHistory } from './membership-history.js'
 

@@ -1,4 +1,4 @@
-import type { HeapGauge, MemoryAccount } from '../base/memory-account.js'
+import type { HeapGauge, MemoryAccount } from '../base/load/memory-account.js'
 
 const MIB = 2 ** 20
 /** The share of V8's default limit that certainly belongs to the old generation. */

@@ -1,5 +1,5 @@
 import { badOption } from '../base/error.js'
-import { SCHEDULES_TYPE as TYPE } from '../base/schedule-state.js'
+import { SCHEDULES_TYPE as TYPE } from '../base/status/schedule-state.js'
 import { setSharedInterval } from '../base/shared-interval.js'
 import { type EntityStore, type RegisteredEntities, entities } from '../entities/index.js'
 import { clockLeadMs, isTaskPaused } from '../entities/internal.js'

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { PROBLEMS_TOPIC } from '../../lib/base/problems-topic.js'
+import { PROBLEMS_TOPIC } from '../../lib/base/status/problems-topic.js'
 import { withoutKeys } from '../../lib/observe/without-keys.js'
 import { simulate } from '../../sim/index.js'
 

@@ -126,7 +126,7 @@ declare module '../../membership/discovery/discovery.js' {
   const exception = join(dir, 'lib/adapters/http/exception.ts')
   writeFileSync(
     exception,
-    `import type { IsolationCheck } from '../../base/crash-limit.js'
+    `import type { IsolationCheck } from '../../base/load/crash-limit.js'
 declare module '../../cluster/rings/ring-peers.js' {
   interface RingPeers extends IsolationCheck {
     readonly peerPortKeys: { activeId(): string; derive(id: string): Buffer | undefined; isMixed: boolean; isSimulated: boolean } | undefined

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { MemoryAccount, textBytes } from '../../lib/base/memory-account.js'
+import { MemoryAccount, textBytes } from '../../lib/base/load/memory-account.js'
 import { HeapMonitor, type HeapReading, heapCapacity } from '../../lib/runtime/heap-monitor.js'
 
 const MIB = 2 ** 20

@@ -4,7 +4,7 @@ import {
   RATE_UNITS,
   describeEmptyGroup,
   describeRule,
-} from '../../base/task-rule-text.js'
+} from '../../base/status/task-rule-text.js'
 import type { TaskRules } from '../../entities/index.js'
 import { UsageError, formatDuration } from '../../terminal/index.js'
 import type { Subcommand, SubcommandContext } from './subcommands.js'

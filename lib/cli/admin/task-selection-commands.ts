@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { countOf } from '../../base/count-of.js'
 import { badOption } from '../../base/error.js'
 import { printable } from '../../base/printable.js'
-import { describeUnknownName } from '../../base/task-rule-text.js'
+import { describeUnknownName } from '../../base/status/task-rule-text.js'
 import type {
   ListedTask,
   TaskChangeOptions,

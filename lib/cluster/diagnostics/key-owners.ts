@@ -1,4 +1,4 @@
-import type { KeyOwner, KeyOwners } from '../../base/key-owner.js'
+import type { KeyOwner, KeyOwners } from '../../base/status/key-owner.js'
 import type { MemberRoster } from '../members/member-roster.js'
 import type { Messenger } from '../messages/messenger.js'
 import type { ClusterRing } from '../rings/cluster-ring.js'

@@ -1,4 +1,4 @@
-import { PROBLEMS_REPEAT_MS, PROBLEMS_TOPIC } from '../../base/problems-topic.js'
+import { PROBLEMS_REPEAT_MS, PROBLEMS_TOPIC } from '../../base/status/problems-topic.js'
 import type { Runtime } from '../../runtime/index.js'
 import type { MemberRoster } from '../members/member-roster.js'
 import type { Messenger } from '../messages/messenger.js'

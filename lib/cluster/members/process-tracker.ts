@@ -1,4 +1,4 @@
-import type { Survival } from '../../base/crash-limit.js'
+import type { Survival } from '../../base/load/crash-limit.js'
 import { CoalescingTimer, type EventNotifier, type Runtime } from '../../runtime/index.js'
 import { type Member, isLiveMember } from './member.js'
 import type { MemberRoster } from './member-roster.js'

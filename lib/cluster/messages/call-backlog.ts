@@ -1,5 +1,5 @@
-import { LATE_MS } from '../../base/overload-detector.js'
-import { ReplyReserve } from '../../base/reply-reserve.js'
+import { LATE_MS } from '../../base/load/overload-detector.js'
+import { ReplyReserve } from '../../base/load/reply-reserve.js'
 import type { Runtime } from '../../runtime/index.js'
 
 /** The time for which calls may start before the sockets are read again. It is below that of `TcpStream`. */

@@ -1,10 +1,10 @@
-import { HiddenQueue, type QueuedRun } from '../../base/hidden-queue.js'
-import { LATE_MS, OverloadDetector } from '../../base/overload-detector.js'
+import { HiddenQueue, type QueuedRun } from '../../base/load/hidden-queue.js'
+import { LATE_MS, OverloadDetector } from '../../base/load/overload-detector.js'
 import {
   type OverloadAdvice,
   type OverloadProblem,
   overloadProblem,
-} from '../../base/overload-problem.js'
+} from '../../base/load/overload-problem.js'
 import type { Runtime } from '../../runtime/index.js'
 import type { CallBacklog, Caller, Lane } from './call-backlog.js'
 

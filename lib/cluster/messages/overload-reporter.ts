@@ -1,4 +1,4 @@
-import type { OverloadProblem } from '../../base/overload-problem.js'
+import type { OverloadProblem } from '../../base/load/overload-problem.js'
 import { Histogram, type HistogramView } from '../../membership/core/index.js'
 import type { Runtime } from '../../runtime/index.js'
 import type { CallBacklog } from './call-backlog.js'

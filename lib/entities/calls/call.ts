@@ -1,6 +1,6 @@
-import type { Process } from '../../base/crash-limit.js'
+import type { Process } from '../../base/load/crash-limit.js'
 import { GyreError, type GyreErrorCode, badOption, errorMessage } from '../../base/error.js'
-import { textBytes } from '../../base/memory-account.js'
+import { textBytes } from '../../base/load/memory-account.js'
 import { formatValue } from '../../base/option-validation.js'
 import type { Failure } from './failure.js'
 import type { FinishedCalls } from './finished-calls.js'

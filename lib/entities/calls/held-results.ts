@@ -1,4 +1,4 @@
-import { type MemoryAccount, textBytes } from '../../base/memory-account.js'
+import { type MemoryAccount, textBytes } from '../../base/load/memory-account.js'
 import { MIN_CHARGED_LENGTH, type Outcome, type Retry } from './call.js'
 import type { Failure } from './failure.js'
 

@@ -1,4 +1,4 @@
-import { type MemoryAccount, type Reclaimable, textBytes } from '../../base/memory-account.js'
+import { type MemoryAccount, type Reclaimable, textBytes } from '../../base/load/memory-account.js'
 import { TransientMap } from '../../base/transient-map.js'
 import type { RingClock, Term } from '../../index.js'
 import { Activation, ActivationTable } from '../../activation/index.js'

@@ -1,5 +1,5 @@
 import { hash32String } from '../../base/hash.js'
-import type { MemoryAccount } from '../../base/memory-account.js'
+import type { MemoryAccount } from '../../base/load/memory-account.js'
 import type { ClusterRing } from '../../index.js'
 import type { JobBacklog } from '../records/stored-jobs.js'
 

@@ -1,4 +1,4 @@
-import { textBytes } from '../../base/memory-account.js'
+import { textBytes } from '../../base/load/memory-account.js'
 import { FLAG, MIN_CHARGED_LENGTH } from '../calls/call.js'
 import type { Failure } from '../calls/failure.js'
 import { growthOfReceipt } from '../records/receipts.js'

@@ -1,5 +1,5 @@
 import { invariant } from '../../base/invariant.js'
-import type { MemoryAccount } from '../../base/memory-account.js'
+import type { MemoryAccount } from '../../base/load/memory-account.js'
 import type { SlotContext } from '../../index.js'
 import type { LeafRun } from '../../internal.js'
 import {

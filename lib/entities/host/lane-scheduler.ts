@@ -1,5 +1,5 @@
 import type { AsyncResource } from 'node:async_hooks'
-import type { Bottleneck } from '../../base/overload-detector.js'
+import type { Bottleneck } from '../../base/load/overload-detector.js'
 import type { PeerClock, RingPeers } from '../../index.js'
 import { type Arrival, ArrivalQueue } from './arrival-queue.js'
 import { type Reserver, StoreAllowance } from './store-allowance.js'

@@ -1,4 +1,4 @@
-import type { Bottleneck } from '../../base/overload-detector.js'
+import type { Bottleneck } from '../../base/load/overload-detector.js'
 import type { Retry } from '../calls/call.js'
 import type { Job, LaneHost } from './lane-host.js'
 import type { Lane } from './lane-scheduler.js'

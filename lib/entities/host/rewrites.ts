@@ -1,4 +1,4 @@
-import { textBytes } from '../../base/memory-account.js'
+import { textBytes } from '../../base/load/memory-account.js'
 import { DONE, type Outcome } from '../calls/call.js'
 import { failureOf } from '../calls/failure.js'
 import type { EntityRecord } from '../records/entity-record.js'

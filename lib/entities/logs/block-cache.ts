@@ -1,4 +1,4 @@
-import type { MemoryAccount, Reclaimable } from '../../base/memory-account.js'
+import type { MemoryAccount, Reclaimable } from '../../base/load/memory-account.js'
 import { type CallLog, firstUnindexedPage, indexOf } from '../records/stored-calls.js'
 import type { StoredLogs } from '../records/stored-logs.js'
 import type { Block, BlockAddress } from './call-index.js'

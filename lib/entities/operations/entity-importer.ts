@@ -1,5 +1,5 @@
 import { badOption, errorMessage } from '../../base/error.js'
-import { textBytes } from '../../base/memory-account.js'
+import { textBytes } from '../../base/load/memory-account.js'
 import {
   type ClusterRing,
   type Route,

@@ -1,4 +1,4 @@
-import { type MemoryAccount, type Reclaimable, textBytes } from '../../base/memory-account.js'
+import { type MemoryAccount, type Reclaimable, textBytes } from '../../base/load/memory-account.js'
 import { StateShape } from './state-shape.js'
 import { CODEC_MARK } from './value-codec.js'
 

@@ -1,4 +1,4 @@
-import { textBytes } from '../../base/memory-account.js'
+import { textBytes } from '../../base/load/memory-account.js'
 
 /** Estimates of the heap that V8 needs, apart from the characters of strings. */
 const [OBJECT_BYTES, MEMBER_BYTES, VALUE_BYTES] = [56, 8, 16]

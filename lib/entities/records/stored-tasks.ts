@@ -1,4 +1,4 @@
-import { textBytes } from '../../base/memory-account.js'
+import { textBytes } from '../../base/load/memory-account.js'
 import { MIN_CHARGED_LENGTH, isCount, isString, isStrings } from '../calls/call.js'
 import { type Failure, isFailure } from '../calls/failure.js'
 

@@ -1,4 +1,4 @@
-import type { MemoryAccount } from '../../base/memory-account.js'
+import type { MemoryAccount } from '../../base/load/memory-account.js'
 
 /** The failures of one kind in one log. */
 export interface FailureGroup {

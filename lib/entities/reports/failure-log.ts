@@ -1,4 +1,4 @@
-import { type MemoryAccount, textBytes } from '../../base/memory-account.js'
+import { type MemoryAccount, textBytes } from '../../base/load/memory-account.js'
 import { truncate } from '../../base/truncate.js'
 import { failureOf, isRememberedError } from '../calls/failure.js'
 import { backgroundDelayMs, minFailingMs } from '../calls/retry-delays.js'

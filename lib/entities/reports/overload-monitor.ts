@@ -1,5 +1,5 @@
-import { type Bottleneck, LATE_MS, OverloadDetector } from '../../base/overload-detector.js'
-import { type OverloadAdvice, overloadProblem } from '../../base/overload-problem.js'
+import { type Bottleneck, LATE_MS, OverloadDetector } from '../../base/load/overload-detector.js'
+import { type OverloadAdvice, overloadProblem } from '../../base/load/overload-problem.js'
 import type { AdapterProblem } from '../../index.js'
 import { Histogram } from '../../membership/core/index.js'
 import { type Call, FLAG, type Retry } from '../calls/call.js'

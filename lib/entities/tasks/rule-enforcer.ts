@@ -1,5 +1,5 @@
 import { GyreError, errorMessage } from '../../base/error.js'
-import { describeRule } from '../../base/task-rule-text.js'
+import { describeRule } from '../../base/status/task-rule-text.js'
 import type { AdapterProblem, AdapterStatus, Cluster, ClusterRing, PeerClock } from '../../index.js'
 import type { Deadlines } from '../calls/deadlines.js'
 import { backgroundDelayMs } from '../calls/retry-delays.js'

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { CrashLimit, type Process } from '../../base/crash-limit.js'
+import { CrashLimit, type Process } from '../../base/load/crash-limit.js'
 import { GyreError, type GyreErrorCode } from '../../base/error.js'
 import { hash32String } from '../../base/hash.js'
 import { invariant } from '../../base/invariant.js'

@@ -1,4 +1,4 @@
-import type { Process } from '../../base/crash-limit.js'
+import type { Process } from '../../base/load/crash-limit.js'
 import type { Failure } from '../calls/failure.js'
 import type { Shortage } from '../stores/row-access.js'
 

@@ -1,4 +1,4 @@
-import type { Process } from '../../base/crash-limit.js'
+import type { Process } from '../../base/load/crash-limit.js'
 import { GyreError, badOption } from '../../base/error.js'
 import { invariant } from '../../base/invariant.js'
 import { formatValue } from '../../base/option-validation.js'

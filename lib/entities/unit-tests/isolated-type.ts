@@ -1,5 +1,5 @@
 import { type GyreError, badOption } from '../../base/error.js'
-import { MemoryAccount } from '../../base/memory-account.js'
+import { MemoryAccount } from '../../base/load/memory-account.js'
 import type { ClusterRing } from '../../index.js'
 import { TASK_VERBS } from '../backups/index.js'
 import {

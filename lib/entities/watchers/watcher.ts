@@ -1,4 +1,4 @@
-import { CrashLimit, type Process } from '../../base/crash-limit.js'
+import { CrashLimit, type Process } from '../../base/load/crash-limit.js'
 import { GyreError, type GyreErrorCode } from '../../base/error.js'
 import type { ClusterRing, LinkEnd } from '../../index.js'
 import { type Outcome, entityName, isRetry } from '../calls/call.js'

@@ -1,4 +1,4 @@
-import { CrashLimit } from '../../base/crash-limit.js'
+import { CrashLimit } from '../../base/load/crash-limit.js'
 import { backgroundDelayMs, crashDelayMs } from '../calls/retry-delays.js'
 import type { Alarm, OutboxMessage } from '../records/entity-record.js'
 import type { StoredTask } from '../records/stored-tasks.js'

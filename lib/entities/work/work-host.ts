@@ -1,5 +1,5 @@
 import type { GyreError } from '../../base/error.js'
-import type { MemoryAccount } from '../../base/memory-account.js'
+import type { MemoryAccount } from '../../base/load/memory-account.js'
 import type { Histogram } from '../../membership/core/index.js'
 import type { Call, Outcome } from '../calls/call.js'
 import type { HeldResults } from '../calls/held-results.js'

@@ -1,5 +1,5 @@
 import { errorMessage } from '../../../lib/base/error.js'
-import { MemoryAccount } from '../../../lib/base/memory-account.js'
+import { MemoryAccount } from '../../../lib/base/load/memory-account.js'
 import type { Cluster, ClusterOptions, Runtime } from '../../../lib/cluster/index.js'
 import type { Endpoint } from '../../../lib/membership/core/index.js'
 import {

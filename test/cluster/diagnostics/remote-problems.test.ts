@@ -1,5 +1,5 @@
 import t from 'tap'
-import { PROBLEMS_TOPIC } from '../../../lib/base/problems-topic.js'
+import { PROBLEMS_TOPIC } from '../../../lib/base/status/problems-topic.js'
 import type { Cluster } from '../../../lib/index.js'
 import { simulate } from '../../../sim/index.js'
 

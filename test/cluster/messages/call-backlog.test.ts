@@ -1,5 +1,5 @@
 import t from 'tap'
-import { ReplyReserve } from '../../../lib/base/reply-reserve.js'
+import { ReplyReserve } from '../../../lib/base/load/reply-reserve.js'
 import { CallBacklog } from '../../../lib/cluster/messages/call-backlog.js'
 import { OverloadReporter } from '../../../lib/cluster/messages/overload-reporter.js'
 

@@ -1,7 +1,7 @@
 import { createServer } from 'node:http'
 import t from 'tap'
 import { httpOnRing, pathPart } from '../../../lib/adapters/http/index.js'
-import { HiddenQueue } from '../../../lib/base/hidden-queue.js'
+import { HiddenQueue } from '../../../lib/base/load/hidden-queue.js'
 import { MinHeap } from '../../../lib/base/min-heap.js'
 import { cacheOnRing } from '../../../lib/cache/index.js'
 import { simulate } from '../../../sim/index.js'

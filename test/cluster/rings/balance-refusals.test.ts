@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import t from 'tap'
-import { OverloadDetector } from '../../../lib/base/overload-detector.js'
+import { OverloadDetector } from '../../../lib/base/load/overload-detector.js'
 import { balanceNotes } from '../../../lib/cli/admin/load-view.js'
 import { Entity, EntityTask, entities } from '../../../lib/entities/index.js'
 import type { ClusterRing } from '../../../lib/index.js'

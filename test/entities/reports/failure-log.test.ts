@@ -1,5 +1,5 @@
 import t from 'tap'
-import { MemoryAccount } from '../../../lib/base/memory-account.js'
+import { MemoryAccount } from '../../../lib/base/load/memory-account.js'
 import { FailureLog } from '../../../lib/entities/reports/failure-log.js'
 
 let now = 0

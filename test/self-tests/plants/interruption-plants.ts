@@ -1,4 +1,4 @@
-import { CrashLimit } from '../../../lib/base/crash-limit.js'
+import { CrashLimit } from '../../../lib/base/load/crash-limit.js'
 import { SocketVerifier, TableHealth } from '../../../lib/entities/testing.js'
 import { type Plant, replace } from './plant.js'
 

@@ -1,4 +1,4 @@
-import { CrashLimit } from '../../../lib/base/crash-limit.js'
+import { CrashLimit } from '../../../lib/base/load/crash-limit.js'
 import {
   EntityHost,
   MessageWorker,

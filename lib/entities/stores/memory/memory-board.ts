@@ -1,4 +1,4 @@
-import { type MemoryAccount, SHORT_SHARE } from '../../../base/memory-account.js'
+import { type MemoryAccount, SHORT_SHARE } from '../../../base/load/memory-account.js'
 import type { Cluster } from '../../../index.js'
 import { parseName } from './replica-name.js'
 

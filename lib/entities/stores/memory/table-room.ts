@@ -1,4 +1,4 @@
-import { type MemoryAccount, SHORT_SHARE } from '../../../base/memory-account.js'
+import { type MemoryAccount, SHORT_SHARE } from '../../../base/load/memory-account.js'
 import type { AdapterProblem, AdapterStatus } from '../../../index.js'
 import { type Membership, type Space, type View, isAssigned } from '../replication/index.js'
 import type { Room, Shortage } from '../row-access.js'

@@ -1,4 +1,4 @@
-import type { MemoryAccount } from '../../../base/memory-account.js'
+import type { MemoryAccount } from '../../../base/load/memory-account.js'
 import type { SlotSet } from '../../../base/slot-set.js'
 import type { View } from './view.js'
 

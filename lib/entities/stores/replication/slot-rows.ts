@@ -1,5 +1,5 @@
 import type { Row } from './messages.js'
-import { type MemoryAccount, textBytes } from '../../../base/memory-account.js'
+import { type MemoryAccount, textBytes } from '../../../base/load/memory-account.js'
 import { MinHeap } from '../../../base/min-heap.js'
 
 /** The number of obsolete index entries that a slot may have in addition to one for each row. */

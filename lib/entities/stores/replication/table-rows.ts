@@ -1,4 +1,4 @@
-import type { MemoryAccount } from '../../../base/memory-account.js'
+import type { MemoryAccount } from '../../../base/load/memory-account.js'
 import type { Row } from './messages.js'
 import { SlotRows } from './slot-rows.js'
 

@@ -1,4 +1,4 @@
-import type { MemoryAccount, Reclaimable } from '../../../base/memory-account.js'
+import type { MemoryAccount, Reclaimable } from '../../../base/load/memory-account.js'
 import { TransientMap } from '../../../base/transient-map.js'
 import type { Message } from '../../sockets/message.js'
 

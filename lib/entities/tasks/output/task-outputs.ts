@@ -1,5 +1,5 @@
 import { GyreError } from '../../../base/error.js'
-import type { MemoryAccount } from '../../../base/memory-account.js'
+import type { MemoryAccount } from '../../../base/load/memory-account.js'
 import { TransientMap } from '../../../base/transient-map.js'
 import type { ClusterRing } from '../../../index.js'
 import { type StoredTask, type StoredTasks, runnerOf } from '../../records/stored-tasks.js'

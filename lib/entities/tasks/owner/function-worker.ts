@@ -1,6 +1,6 @@
 import { GyreError } from '../../../base/error.js'
 import { invariant } from '../../../base/invariant.js'
-import { textBytes } from '../../../base/memory-account.js'
+import { textBytes } from '../../../base/load/memory-account.js'
 import { FLAG, type Outcome, isRetry } from '../../calls/call.js'
 import { type Failure, errorOf, failureOf } from '../../calls/failure.js'
 import { backgroundDelayMs } from '../../calls/retry-delays.js'

@@ -1,5 +1,5 @@
 import { AsyncResource } from 'node:async_hooks'
-import type { Reclaimable } from '../../../base/memory-account.js'
+import type { Reclaimable } from '../../../base/load/memory-account.js'
 import { TransientSet } from '../../../base/transient-map.js'
 import type { RingPeers } from '../../../index.js'
 import { type Place, Pool } from '../../work/pool.js'

@@ -1,5 +1,5 @@
 import { attached } from '../../../base/package-copies.js'
-import { LITERAL_STAR } from '../../../base/task-rule-text.js'
+import { LITERAL_STAR } from '../../../base/status/task-rule-text.js'
 import type { Cluster, ClusterRing } from '../../../index.js'
 import type { Rule } from './rule-book.js'
 

@@ -1,4 +1,4 @@
-import type { CrashLimit, Process } from '../../../base/crash-limit.js'
+import type { CrashLimit, Process } from '../../../base/load/crash-limit.js'
 import type { ClusterRing } from '../../../index.js'
 import { LinkClient } from '../../calls/link-client.js'
 import {

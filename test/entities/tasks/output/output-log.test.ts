@@ -1,5 +1,5 @@
 import t from 'tap'
-import { MemoryAccount } from '../../../../lib/base/memory-account.js'
+import { MemoryAccount } from '../../../../lib/base/load/memory-account.js'
 import { OutputLogs } from '../../../../lib/entities/tasks/output/output-log.js'
 
 t.test('the largest log of any type gives way at the budget of the process', async (t) => {

@@ -1,4 +1,4 @@
-import { MinHeap } from './min-heap.js'
+import { MinHeap } from '../min-heap.js'
 
 /** Exceeds every time on a monotonic clock. */
 const LAST_RANK = 2 ** 50

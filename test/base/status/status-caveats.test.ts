@@ -1,5 +1,5 @@
 import t from 'tap'
-import { pausedTypesCaveat } from '../../lib/base/status-caveats.js'
+import { pausedTypesCaveat } from '../../../lib/base/status/status-caveats.js'
 
 t.test('the caveat for paused types names the first type and counts the others', async (t) => {
   t.equal(pausedTypesCaveat(['order']), 'all tasks of "order" are paused')

@@ -1,4 +1,4 @@
-import { Backoff } from './backoff.js'
+import { Backoff } from '../backoff.js'
 
 const INITIAL_DELAY_MS = 2
 /** The longest delay between two attempts to reach the owner of a key. */

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { describeOwners } from '../../lib/base/key-owner.js'
+import { describeOwners } from '../../../lib/base/status/key-owner.js'
 
 const owned = { key: '7', slot: 3, owner: 'a', endpoint: '127.0.0.1:7946', confidence: 'settled' }
 const sentence = 'a at 127.0.0.1:7946 owns key "7" in slot 3 (settled)'

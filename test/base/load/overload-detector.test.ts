@@ -1,6 +1,6 @@
 import t from 'tap'
-import { OverloadDetector } from '../../lib/base/overload-detector.js'
-import { overloadProblem } from '../../lib/base/overload-problem.js'
+import { OverloadDetector } from '../../../lib/base/load/overload-detector.js'
+import { overloadProblem } from '../../../lib/base/load/overload-problem.js'
 
 const PERIOD_MS = 5_000
 

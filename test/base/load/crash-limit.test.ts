@@ -1,5 +1,5 @@
 import t from 'tap'
-import { CrashLimit, type Process, type Survival } from '../../lib/base/crash-limit.js'
+import { CrashLimit, type Process, type Survival } from '../../../lib/base/load/crash-limit.js'
 
 const [a, b, c] = ['a', 'b', 'c'].map((id) => ({ id, instance: '1' }))
 const nobodyLeft = { hasLeft: () => false }

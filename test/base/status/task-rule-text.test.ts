@@ -1,5 +1,5 @@
 import t from 'tap'
-import { describeRule } from '../../lib/base/task-rule-text.js'
+import { describeRule } from '../../../lib/base/status/task-rule-text.js'
 
 t.test('a rate has the shortest unit in which it reaches 1, or else hours', async (t) => {
   const rates = [2, 0.5, 1 / 1_800, 1 / 7_200]

@@ -1,5 +1,5 @@
 import type { Overload } from './overload-detector.js'
-import { jsonLine } from './printable.js'
+import { jsonLine } from '../printable.js'
 
 const MAX_SHOWN_KEY_LENGTH = 100
 

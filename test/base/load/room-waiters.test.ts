@@ -1,6 +1,6 @@
 import t from 'tap'
-import { Rng } from '../../lib/base/rng.js'
-import { RoomWaiters } from '../../lib/base/room-waiters.js'
+import { Rng } from '../../../lib/base/rng.js'
+import { RoomWaiters } from '../../../lib/base/load/room-waiters.js'
 
 const TIMEOUT_MS = 1_000
 

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { isUnfinished } from '../../lib/base/unfinished-action.js'
+import { isUnfinished } from '../../../lib/base/status/unfinished-action.js'
 
 t.test('an action is unfinished if its result lists anything that it has missed', async (t) => {
   for (const name of ['unconfirmed', 'silent', 'failed', 'errors', 'pending']) {

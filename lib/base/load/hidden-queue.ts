@@ -1,4 +1,4 @@
-import { GyreError } from './error.js'
+import { GyreError } from '../error.js'
 import { ReplyReserve } from './reply-reserve.js'
 
 /** The fewest concurrent runs that reveal anything about a queue. */
