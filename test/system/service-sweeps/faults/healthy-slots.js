@@ -25,6 +25,11 @@ export class HealthySlots {
 
   covers = (member, slot) => member !== this.#victim && this.#slots.has(slot)
 
+  /** Removes the slots that a young cluster has handed to the victim before the fault. */
+  excludeVictimSlots() {
+    for (const slot of this.#victim.ring.owned) this.#slots.delete(slot)
+  }
+
   /** Handles the `acquire` and `release` events of all members. */
   follow = (member, event, { slots, reason, to }) => {
     if (member === this.#victim) return
