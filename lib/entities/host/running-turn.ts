@@ -29,6 +29,8 @@ export class RunningTurn {
   private readonly host: LaneHost
   /** It is undefined while neither this turn nor any other has listed a call. */
   private open: OpenTurn | undefined
+  /** The number of calls that earlier attempts have listed. */
+  private readonly earlierCalls: number
   private listing: ListingRequest | undefined = undefined
 
   constructor(host: LaneHost, job: Job, turn: Turn, record: EntityRecord, now: number) {
@@ -39,6 +41,7 @@ export class RunningTurn {
     this.startedAt = now
     const id = hasOpenTurns(record) ? turnIdOfJob(job, record) : undefined
     this.open = id === undefined ? undefined : new OpenTurn(record, id, host.wallMs())
+    this.earlierCalls = this.open?.calls.size ?? 0
   }
 
   /** Resolves once the caller has listed this turn's own call, or the turn has been cancelled. */
@@ -74,8 +77,10 @@ export class RunningTurn {
     // The retry of an alarm that has thrown gets a new identity, and must not repeat these changes.
     if (turn.end?.kind === 'threw' && !turn.isHindered)
       for (const id of omitted) turn.nested?.changed.push(id)
-    if (hasCaller(job.request))
-      turn.end = decisiveEnd(turn.end, { kind: 'omitted', failure: omissionFailure(turn) })
+    if (!hasCaller(job.request)) return
+    const failure = omissionFailure(turn)
+    const hasOtherChange = (this.open?.calls.size ?? 0) > this.earlierCalls
+    turn.end = decisiveEnd(turn.end, { kind: 'omitted', failure, hasOtherChange })
   }
 
   /**

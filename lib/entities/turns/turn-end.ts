@@ -8,8 +8,8 @@ export type TurnEnd =
   | { readonly kind: 'returned'; readonly result: string }
   /** The method has thrown, could not be started, or has left an error unhandled. */
   | { readonly kind: 'threw'; readonly failure: Failure }
-  /** The method has not repeated a nested change of an earlier attempt. */
-  | { readonly kind: 'omitted'; readonly failure: Failure }
+  /** The method has not repeated a nested change of an earlier attempt, and may have made another one instead. */
+  | { readonly kind: 'omitted'; readonly failure: Failure; readonly hasOtherChange: boolean }
   /** A nested call would have repeated a change. The method cannot handle that error. */
   | { readonly kind: 'repeatedChange'; readonly failure: Failure }
   /** The deadline has passed, or the type has closed. */

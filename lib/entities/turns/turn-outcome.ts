@@ -64,6 +64,8 @@ export function isRemembered(turn: Turn, outcome: string | Failure): boolean {
   const { call, end, nested } = turn
   if (call.callId === undefined) return false
   if (typeof outcome === 'string') return true
+  // A method that chooses a new key in each run would change one more entity with every retry.
+  if (end?.kind === 'omitted') return end.hasOtherChange && outcome === end.failure
   const isOfMethod = end?.kind === 'threw' && outcome === end.failure
   if (!isOfMethod || isRepetitionError(outcome.properties)) return false
   return !turn.isHindered || (nested !== undefined && outcome.name !== 'GyreError')

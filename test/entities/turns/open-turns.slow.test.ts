@@ -196,6 +196,22 @@ t.test('an omission leaves the id unused, so that a repetition can finish the wo
   })
 })
 
+t.test('an id remembers an omission if the repetition has made another change', async (t) => {
+  await withBoxOffice(async ({ members, shows, show, ann }) => {
+    const { buy } = Show.prototype
+    t.teardown(() => void (Show.prototype.buy = buy))
+    Show.prototype.buy = function (wallet) {
+      return buy.call(this, this.env.id === VICTIM ? wallet : `random ${Math.random()}`)
+    }
+    void killAtCharge(members, ann)
+    for (let attempt = 0; attempt < 3; attempt++) {
+      t.match(await errorOf(shows[0].get(show, { callId: 'ann' }).buy(ann)), { code: 'CALL_LOST' })
+      await sleep(90_000)
+    }
+    t.equal(runs, 2)
+  })
+})
+
 t.test('a message that omits a change is kept for an operator', async (t) => {
   await withBoxOffice(async ({ members, ann, start, buyer }) => {
     charges = (member) => member === VICTIM
