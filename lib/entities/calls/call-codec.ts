@@ -29,6 +29,7 @@ const CALL = {
   maxWaitMs: 21,
   callId: 22,
   inheritedTtlMs: 23,
+  idsAt: 24,
 } as const
 
 const OUTCOME = {
@@ -95,7 +96,7 @@ export function encodeCall(id: number, call: Call, isForVersion1 = false): Uint8
   if (after !== undefined) writer.text(CALL.afterCaller, after[0]).number(CALL.afterSeq, after[1])
   if (callId !== undefined)
     writer.text(CALL.callId, callId).number(CALL.inheritedTtlMs, call.inheritedTtlMs ?? 0)
-  return writer.finish()
+  return writer.number(CALL.idsAt, call.idsAt ?? 0).finish()
 }
 
 /** Returns undefined if the frame is malformed. */
@@ -122,6 +123,7 @@ export function decodeCall(frame: Uint8Array): (Call & { readonly id: number }) 
     after: undefined,
     callId: undefined,
     inheritedTtlMs: undefined,
+    idsAt: undefined,
   }
   const reader = new FieldReader(frame)
   try {
@@ -155,6 +157,7 @@ function readRareField(reader: FieldReader, field: number, call: Mutable<Call>):
   else if (field === CALL.maxWaitMs) call.maxWaitMs = reader.number() || undefined
   else if (field === CALL.callId) call.callId = reader.text()
   else if (field === CALL.inheritedTtlMs) call.inheritedTtlMs = reader.number() || undefined
+  else if (field === CALL.idsAt) call.idsAt = reader.number() || undefined
   else if (field === CALL.step) call.step = reader.text()
   else if (field === CALL.chain) call.chain = append(call.chain, reader.text())
   else if (field === CALL.finished) call.finished = reader.numbers()

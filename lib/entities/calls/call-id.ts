@@ -15,6 +15,7 @@ export const MAX_CALL_ID_TTL_MS = 31_622_400_000
 const ERROR_TTL_MS = 60_000
 /** For how much longer than usual an entity remembers an id that failed work has renewed. */
 export const RENEWAL_MS: number = 30 * 86_400_000
+export const LATE_REASON = 'an earlier attempt of this work may have used its callId'
 const DIGEST = new RegExp(`^[\\w-]{${CALL_ID_LENGTH}}$`)
 
 /**
@@ -43,9 +44,9 @@ export function errorTtlOf({ callIdTtlMs, timeoutMs }: IdLifetimes): number {
 
 /** Returns the response to a call that has the flag `late`, and whose id is not remembered. */
 export function lateCallFailure(call: string): Failure {
-  const problem = `${call} was not run, because an earlier attempt of this work may have used its callId, and that id would have expired`
+  const problem = `${call} was not run, because ${LATE_REASON}, and that id would have expired`
   const advice =
-    'check which calls have taken effect; to run the work regardless, let it fail or cancel it, and then retry or resend it'
+    'check which calls have taken effect; to run the work regardless, use gyre entities retry, or gyre tasks retry once it has no retries left, or resend the message'
   const message = `${problem}; ${advice}`
   return { name: 'GyreError', code: 'CALL_LOST', message, properties: { isLateCall: true } }
 }

@@ -87,6 +87,8 @@ export interface Call {
   readonly callId?: string | undefined
   /** How long `callId` is remembered, if it is derived from the id of the call in which this call is nested. */
   readonly inheritedTtlMs?: number | undefined
+  /** In a resent message and its nested calls, when the message was dropped. The ids of that run date from then. */
+  readonly idsAt?: number | undefined
 }
 
 /** The response to an attempt without an outcome, in its wire form. `decodeRetry` interprets it. */

@@ -1,6 +1,7 @@
 import { GyreError, badOption, errorMessage } from '../../base/error.js'
 import { checkOption, checkOptionNames, formatValue } from '../../base/option-validation.js'
 import { isString } from '../calls/call.js'
+import { LATE_REASON } from '../calls/call-id.js'
 import { randomId } from '../calls/call-sequence.js'
 import type { EntityDefinition } from '../definition/entity-definition.js'
 import type { EntityRepair } from '../definition/operation-types.js'
@@ -10,6 +11,7 @@ import type { EntityRecord, MessageDraft, OutboxMessage } from '../records/entit
 import { forgetFailed, forgetKept } from '../records/kept-tasks.js'
 import { callLogOf } from '../records/stored-calls.js'
 import { mapTasks } from '../records/stored-tasks.js'
+import { idsAtForRepair } from '../records/task-ids.js'
 import { CODEC_MARK } from '../records/value-codec.js'
 import { fitsOutbox } from '../turns/turn-outcome.js'
 import { isEmpty, revisionOf } from './entity-details.js'
@@ -117,7 +119,7 @@ function encodeState(
 
 /** The edit throws `BAD_VALUE` if the record is unreadable, unless the repair discards the record. */
 export function editOf(
-  { queue, callIdTtlMs }: EntityDefinition,
+  { queue }: EntityDefinition,
   repair: Repair,
   readdress: Readdress,
   listRemoved: ListRemoved,
@@ -138,9 +140,7 @@ export function editOf(
         throw badOption(`${problem}; ${advice}`)
       }
       if (repair.action === 'replace') record.removed = listRemoved(record, repair.state)
-      return change(record, repair, wallMs, readdress, callIdTtlMs) || damage
-        ? EDITED.changed
-        : EDITED.skipped
+      return change(record, repair, wallMs, readdress) || damage ? EDITED.changed : EDITED.skipped
     },
   }
 }
@@ -151,7 +151,6 @@ function change(
   repair: Change,
   wallMs: number,
   readdress: Readdress,
-  callIdTtlMs: number,
 ): boolean {
   const { alarm, outbox, tasks } = record
   switch (repair.action) {
@@ -161,7 +160,9 @@ function change(
       if (isWaiting) record.alarm = { ...alarm, at: Math.min(alarm.at, wallMs), changed: undefined }
       record.outbox = outbox.map((message) => ({ ...message, retryAt: undefined }))
       record.tasks = mapTasks(tasks, (one) =>
-        one.retryAt ? { ...one, retryAt: undefined, changed: undefined } : one,
+        one.retryAt
+          ? { ...one, retryAt: undefined, changed: undefined, idsAt: idsAtForRepair(one) }
+          : one,
       )
       return isWaiting || outbox.length > 0 || record.tasks !== tasks
     }
@@ -187,9 +188,10 @@ function change(
         if (chosen.length === 0) return false
         record.outbox = [
           ...outbox,
-          ...chosen.map(({ 0: droppedAt, 4: { from, method, args } }) => {
-            const isLate = wallMs - droppedAt >= callIdTtlMs
-            return readdress({ from, method, args, ...(isLate && { isLate }) })
+          ...chosen.map(({ 0: droppedAt, 4: { from, method, args, error } }) => {
+            // The operator has been told about a refusal, and wants the message to run regardless.
+            const idsAt = error.includes(LATE_REASON) ? undefined : droppedAt
+            return readdress({ from, method, args, idsAt })
           }),
         ]
         if (!fitsOutbox(record.outbox, true)) {

@@ -254,6 +254,7 @@ function isMessage(message: unknown): message is OutboxMessage {
     caller,
     seq,
     sentAt,
+    idsAt,
     retryAt,
     attempts,
     from = '',
@@ -263,7 +264,7 @@ function isMessage(message: unknown): message is OutboxMessage {
     isKey(key) &&
     isStrings(args) &&
     isCount(seq) &&
-    [sentAt, retryAt, attempts].every(isOptionalCount)
+    [sentAt, idsAt, retryAt, attempts].every(isOptionalCount)
   )
 }
 

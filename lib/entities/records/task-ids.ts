@@ -51,6 +51,11 @@ export function idsAfter(task: StoredTask, report: IdsReport | undefined, wallMs
   return { idsAt: times[report], runningAt: undefined }
 }
 
+/** Returns the `idsAt` of a task whose backoff an operator ends. A call that was refused then runs. */
+export function idsAtForRepair({ idsAt }: StoredTask): number | undefined {
+  return idsAt === REFUSED ? undefined : idsAt
+}
+
 /**
  * Returns the `idsAt` of a new task that repeats the work of a task that has ended. If an operator
  * retries work whose call was refused, the call runs.

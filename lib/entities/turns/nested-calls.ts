@@ -25,13 +25,7 @@ import type { TurnEnd } from './turn-end.js'
 const MAX_CALL_DEPTH = 32
 /** The flags that a call passes on to its nested calls. */
 const INHERITED_FLAGS =
-  FLAG.durable |
-  FLAG.inDoubt |
-  FLAG.cleanUp |
-  FLAG.readOnly |
-  FLAG.scheduled |
-  FLAG.retried |
-  FLAG.late
+  FLAG.durable | FLAG.inDoubt | FLAG.cleanUp | FLAG.readOnly | FLAG.scheduled | FLAG.retried
 
 /** The part of a call's identity that its nested calls inherit. */
 export type Identity = Pick<Call, 'caller' | 'seq' | 'rootFloor' | 'flags' | 'finished'> & {
@@ -222,6 +216,7 @@ export class NestedCalls {
       startedAt: origin.startedAt,
       callId: origin.callId,
       inheritedTtlMs: origin.inheritedTtlMs,
+      idsAt: turn.call.idsAt,
       caller: turn.call.step === '' ? `${caller}>` : caller,
       seq,
       floor: rootFloor,

@@ -57,8 +57,8 @@ async function work({ env }: any) {
   env.scene.finished++
 }
 
-/** Runs a test on two members with wallets, and with work that calls `scene.work(env)`. */
-export async function withBilling(body: (scene: any) => Promise<void>) {
+/** Runs a test on two members with wallets, and with work that calls `scene.work(env)`. `callIdTtlMs` is that of the wallets. */
+export async function withBilling(body: (scene: any) => Promise<void>, callIdTtlMs?: number) {
   await simulate({ nodes: 2, seed: 1, checks: false, limitMs: 1e9 }, async (world) => {
     const store = new SharedStore()
     const scene: any = { world, store, finished: 0, faults: [], hasSchedule: false }
@@ -74,7 +74,7 @@ export async function withBilling(body: (scene: any) => Promise<void>) {
         const options = { store, ring: { slots: 2 } }
         const retry = () => scene.retry?.()
         return world.node(index).run(() => {
-          env.wallets = entities(cluster, 'wallets', Wallet, { ...options, env })
+          env.wallets = entities(cluster, 'wallets', Wallet, { ...options, env, callIdTtlMs })
           env.billers = entities(cluster, 'billers', Biller, { ...options, env })
           env.jobs = queue(cluster, 'jobs', () => work({ env }), { ...options, retry })
           env.charge = (key: string) => env.wallets.get(key, { callId: 'bill' }).charge()

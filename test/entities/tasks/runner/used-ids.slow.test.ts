@@ -86,20 +86,40 @@ for (const kind of ['single', 'job', 'schedule']) {
   )
 }
 
-t.test('a dropped message that is resent days later is refused once', (t) =>
+async function resend(scene) {
+  await scene.envs[0].billers.repair('receiver', { action: 'resend', target: 'all' })
+  await scene.world.sleep(5_000)
+  return scene.charges('a', 'b')
+}
+
+async function dropMessage(scene, days: number) {
+  chargeTwo(scene, fail)
+  await scene.start('message')
+  scene.between = undefined
+  await scene.pass(days)
+}
+
+for (const [days, callIdTtlMs] of [
+  [2, undefined],
+  [0.5, 3_600_000],
+] as const) {
+  t.test(
+    `a message that is resent after its ids have expired is refused once (${days} days)`,
+    (t) =>
+      withBilling(async (scene) => {
+        await dropMessage(scene, days)
+        t.same([await resend(scene), isReported(scene, REFUSAL)], [[1, 0], true])
+        await scene.pass(days)
+        t.same(await resend(scene), [2, 1])
+      }, callIdTtlMs),
+  )
+}
+
+t.test('a resent message runs for as long as the types that it calls keep their ids', (t) =>
   withBilling(async (scene) => {
-    const resend = async () => {
-      await scene.envs[0].billers.repair('receiver', { action: 'resend', target: 'all' })
-      await scene.world.sleep(5_000)
-      return scene.charges('a', 'b')
-    }
-    chargeTwo(scene, fail)
-    await scene.start('message')
-    scene.between = undefined
-    await scene.pass(2)
-    t.same([await resend(), isReported(scene, REFUSAL)], [[1, 0], true])
-    t.same(await resend(), [2, 1])
-  }),
+    await dropMessage(scene, 2)
+    t.same(await resend(scene), [1, 1])
+  }, 7 * 86_400_000),
 )
 
 for (const kind of ['retried', 'job']) {
@@ -122,6 +142,19 @@ for (const kind of ['retried', 'job']) {
       chargeTwo(scene, undefined)
       await scene.pass(0)
       t.same([await scene.charges('a', 'b'), isReported(scene, REFUSAL)], [[1, 0], true])
+    }),
+  )
+
+  t.test(`the repair retry runs work that is refused and has retries left (${kind})`, (t) =>
+    withBilling(async (scene) => {
+      scene.work = never
+      await scene.start(kind)
+      chargeTwo(scene, undefined)
+      await scene.restart(2)
+      t.ok(isReported(scene, /may have used its callId.*gyre entities retry/))
+      await scene.envs[0][kind === 'job' ? 'jobs' : 'billers'].repair('a', { action: 'retry' })
+      await scene.world.sleep(5_000)
+      t.same([await scene.charges('a', 'b'), scene.finished], [[1, 1], 1])
     }),
   )
 }
