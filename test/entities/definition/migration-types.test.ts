@@ -24,11 +24,27 @@ class Rich extends Entity {
   }
 }
 
+class Optional extends Entity {
+  state: { kind: 'card' } | null = null
+}
+
+export function host<E extends Entity>(
+  cluster: Cluster,
+  Class: new () => E,
+  migrate: (state: unknown) => E['state'],
+): void {
+  entities(cluster, 'generic', Class, { store: memoryStore(), version: 2, migrate })
+}
+
 export function check(cluster: Cluster): void {
   const options = { store: memoryStore(), version: 2 }
   entities(cluster, 'a', Card, { ...options, migrate: (state) => state })
   entities(cluster, 'b', Card, { ...options, migrate: () => ({ kind: 'credit' }) })
   entities(cluster, 'c', Counter, { ...options, migrate: ({ count }) => Number(count) })
+  entities(cluster, 'null', Optional, {
+    ...options,
+    migrate: (old) => (old ? { kind: 'card' } : null),
+  })
   const rich = () => ({
     at: new Date(),
     tags: new Map(),
