@@ -130,5 +130,5 @@ function wordsOf(name: string): string {
 
 /** Inflects the first plural noun, as in `call failed` and `stuck outbox`. */
 function singularOf(phrase: string): string {
-  return phrase.replace(/((?<=x|ss)e)?s\b/, '')
+  return phrase.replace(/ies\b|((?<=x|ss)e)?s\b/, (ending) => (ending === 'ies' ? 'y' : ''))
 }

@@ -94,6 +94,11 @@ t.test("the counts of the members' own workers and slots are added up", async (t
   ])
 })
 
+t.test('a single entity is counted in the singular', async (t) => {
+  const report = { adapter: 'entities', name: 'mails', gauges: { entitiesWithFailedTasks: 1 } }
+  t.same(adapterLines([report], 'here'), ['entities mails here: 1 entity with failed tasks'])
+})
+
 t.test('a problem is listed once, in whichever order the reports name its members', async (t) => {
   const all = ['ab', 'ba'].map((ids) => {
     const trouble = {
