@@ -56,7 +56,11 @@ export function withPeerTroubles(
     .map(({ id, troubles }) => ({ id, troubles: troubles.filter((one) => !isKnownToAll(one)) }))
     .toSorted((one, other) => compare(one.id, other.id))
   const troubles = sharedProblems([status, ...others]).map((one) => withReporters(one, status.id))
-  return { ...status, troubles: troubles.toSorted((a, b) => Number(b.urgent) - Number(a.urgent)) }
+  const sorted = troubles.toSorted((a, b) => Number(b.urgent) - Number(a.urgent))
+  // The page shows only the first few problems, so each kind precedes all further variants.
+  const kinds = [...Map.groupBy(sorted, ({ code, ring }) => `${code} ${ring}`).values()]
+  const variants = kinds.flatMap((kind) => kind.slice(1))
+  return { ...status, troubles: [...kinds.map(([first]) => first), ...variants] }
 }
 
 /** Names the members that report a problem. A long list would fill the headline, so it is shown below. */
