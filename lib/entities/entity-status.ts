@@ -37,11 +37,17 @@ const REMEMBERED = {
   help: 'cancel that work, check what the nested calls of the failed method have changed, and repeat the rest with a new callId',
 }
 
+const BLOCKED = {
+  effect: 'the later jobs of those keys wait until each job succeeds or is set aside',
+  help: 'fix the cause, or set a job aside with gyre entities cancel TYPE KEY tasks',
+}
+
 /** Replaces them for a queue, whose jobs have no last retry, and whose tasks cannot be removed. */
 const OF_QUEUE: Readonly<Record<string, Pick<Report, 'effect' | 'help'> | undefined>> = {
-  run: {
-    effect: 'the later jobs of those keys wait until each job succeeds or is set aside',
-    help: 'fix the cause, or set the jobs aside with gyre tasks cancel and a --prefix that selects only those keys',
+  run: BLOCKED,
+  task: {
+    ...BLOCKED,
+    help: `check whether a job has crashed its member; ${BLOCKED.help}`,
   },
   kept: {
     effect: 'jobs of the queue were set aside, and their work has not been done',

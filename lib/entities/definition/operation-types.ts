@@ -148,6 +148,7 @@ export interface EntityError {
  *   allows an alarm or a callback to repeat the changes of its failed attempts once.
  * - `cancel` removes its `target`, which is `'alarm'`, `'tasks'`, `'messages'` or the id of one
  *   message. The callbacks of cancelled tasks do not run, and failed tasks that do not expire are removed.
+ *   In a queue, `'tasks'` only sets the current job aside.
  * - `replace` stores a new `state`, and keeps the logs. With a codec, you can pass the state's text as
  *   `encodedState` instead. If the state comes from `inspect`, also pass its `version`, so that
  *   `migrate` still converts it. The default is the version of the running code. If the entity has a

@@ -8,8 +8,9 @@ import type { EntityRepair } from '../definition/operation-types.js'
 import { dropped, mapLogs } from '../logs/log-changes.js'
 import { MESSAGE_ID, messageId, withoutMessage } from '../records/dropped-messages.js'
 import type { EntityRecord, MessageDraft, OutboxMessage } from '../records/entity-record.js'
-import { forgetFailed, forgetKept } from '../records/kept-tasks.js'
+import { cancelTask, forgetFailed, forgetKept } from '../records/kept-tasks.js'
 import { callLogOf } from '../records/stored-calls.js'
+import { JOB_TASK } from '../records/stored-jobs.js'
 import { mapTasks } from '../records/stored-tasks.js'
 import { idsAtForRepair } from '../records/task-ids.js'
 import { CODEC_MARK } from '../records/value-codec.js'
@@ -133,12 +134,9 @@ export function editOf(
         const problem = `the stored record cannot be read: ${damage.message}`
         throw new GyreError('BAD_VALUE', `${problem}; replace the state, or delete the entity`)
       }
-      if (queue !== undefined && repair.action === 'cancel' && repair.target === 'tasks') {
-        const problem =
-          'the tasks of a queue cannot be removed, because its other jobs would never run'
-        const advice = 'set the current job aside with gyre tasks cancel, or delete the entity'
-        throw badOption(`${problem}; ${advice}`)
-      }
+      // Only the callback of a job starts the next job, so a queue's task must not be removed.
+      if (queue !== undefined && repair.action === 'cancel' && repair.target === 'tasks')
+        return cancelTask(record, JOB_TASK) ? EDITED.changed : EDITED.skipped
       if (repair.action === 'replace') record.removed = listRemoved(record, repair.state)
       return change(record, repair, wallMs, readdress) || damage ? EDITED.changed : EDITED.skipped
     },

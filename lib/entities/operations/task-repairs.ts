@@ -5,9 +5,9 @@ import { checkKey, entityName, isString } from '../calls/call.js'
 import { randomId } from '../calls/call-sequence.js'
 import type { EntityHost } from '../host/entity-host.js'
 import { type EntityRecord, emptyRecord } from '../records/entity-record.js'
-import { cancellationOf, forgetKept, keptTasksOf } from '../records/kept-tasks.js'
+import { cancelTask, cancellationOf, forgetKept, keptTasksOf } from '../records/kept-tasks.js'
 import { parseRecord } from '../records/record-parser.js'
-import { newTask, tasksNamed, withOutcome, withTasks } from '../records/stored-tasks.js'
+import { newTask, tasksNamed, withTasks } from '../records/stored-tasks.js'
 import { checkNotWaitingFor } from './entity-operations.js'
 import { type AttemptInfo, OwnerRequests, type OwnerResponse } from './owner-requests.js'
 import { EDITED, type Edit, type EditOutcome, commitEdit, responseTo } from './record-edit.js'
@@ -89,7 +89,9 @@ export class TaskRepairs {
       return { retry: `the record cannot be read: ${errorMessage(error)}` }
     }
     if (state !== undefined) return { result: state }
-    const response = await this.commit(request, ({ record }) => stop(record, request))
+    const response = await this.commit(request, ({ record }) =>
+      cancelTask(record, request.name, request.id) ? EDITED.changed : EDITED.skipped,
+    )
     return 'result' in response ? { result: response.result ? 'stopping' : 'gone' } : response
   }
 
@@ -111,15 +113,6 @@ function restart(record: EntityRecord, { name, id }: TaskIdentity, wallMs: numbe
   record.tasks = withTasks(record.tasks, name, [
     { ...newTask(kept.args, wallMs), idsAt: kept.idsAt },
   ])
-  return EDITED.changed
-}
-
-function stop(record: EntityRecord, { name, id }: TaskIdentity): EditOutcome {
-  const list = tasksNamed(record.tasks, name)
-  const task = list.at(-1)
-  if (task?.id !== id || task.outcome !== undefined) return EDITED.skipped
-  const stopped = withOutcome(task, { status: 'stopped', isCancelled: true })
-  record.tasks = withTasks(record.tasks, name, [...list.slice(0, -1), stopped])
   return EDITED.changed
 }
 

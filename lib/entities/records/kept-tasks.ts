@@ -8,7 +8,7 @@ import {
   type Receipt,
   awaitsOperator,
 } from './entity-record.js'
-import { type StoredTask, tasksNamed } from './stored-tasks.js'
+import { type StoredTask, tasksNamed, withOutcome, withTasks } from './stored-tasks.js'
 import { idsAtForRetry } from './task-ids.js'
 
 // A failed task can stay in its record after its callback, so that an operator can start it again. It is
@@ -109,6 +109,16 @@ export function forgetKept(record: EntityRecord, name?: string): void {
 export function forgetFailed(record: EntityRecord): boolean {
   if (!awaitsOperator(record)) return false
   record.receipts = record.receipts.filter(({ expiresAt }) => expiresAt !== NEVER)
+  return true
+}
+
+/** Stops a task through its callback, and returns false if it has ended, or does not have the given id. */
+export function cancelTask(record: EntityRecord, name: string, id?: string): boolean {
+  const list = tasksNamed(record.tasks, name)
+  const task = list.at(-1)
+  if (task === undefined || task.id !== (id ?? task.id) || task.outcome !== undefined) return false
+  const stopped = withOutcome(task, { status: 'stopped', isCancelled: true })
+  record.tasks = withTasks(record.tasks, name, [...list.slice(0, -1), stopped])
   return true
 }
 

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { errorOf, never, sleep, withMembers } from '../members.js'
+import { never, sleep, withMembers } from '../members.js'
 import { openQueue, problemsOf, range } from './queues.js'
 
 const codesOf = (members) => problemsOf(members).map(({ code }) => code)
@@ -204,10 +204,6 @@ t.test(
       const done = []
       const [jobs] = await openQueue(members, (job) => (job === 0 ? never() : done.push(job)))
       for (const job of range(3)) await jobs.get('a').add(job)
-      t.match(await errorOf(jobs.repair('a', { action: 'cancel', target: 'tasks' })), {
-        code: 'BAD_OPTION',
-        message: /gyre tasks cancel/,
-      })
       members.intercept.commit = (real) => sleep(50).then(real)
       const cancelled = jobs.tasks.cancel()
       const added = []
@@ -221,6 +217,30 @@ t.test(
       t.match(await jobs.get('a').failures(), [
         { job: 0, error: 'an operator has cancelled the job' },
       ])
+    })
+  },
+)
+
+t.test(
+  'a repair sets aside the job of one key, although other keys start with that key',
+  async (t) => {
+    await withMembers(1, async (members, world) => {
+      const done = []
+      const [jobs] = await openQueue(members, async (job, { key }) => {
+        if (job === 0 && key === 'user-1') throw new Error('the job is bad')
+        await sleep(5_000)
+        done.push(`${key}/${job}`)
+      })
+      for (const key of ['user-1', 'user-10'])
+        for (const job of range(2)) await jobs.get(key).add(job)
+      await world.sleep(2_000)
+      const cancel = () => jobs.repair('user-1', { action: 'cancel', target: 'tasks' })
+      t.same(await cancel(), { changed: true })
+      await world.sleep(20_000)
+      t.same(done, ['user-10/0', 'user-1/1', 'user-10/1'])
+      t.same(await cancel(), { changed: false })
+      t.match(await jobs.get('user-1').failures(), [{ job: 0 }])
+      t.same(codesOf(members), ['TASKS_FAILED'])
     })
   },
 )
