@@ -59,6 +59,11 @@ export class PausedHosts {
     return watch === undefined ? -Infinity : Math.min(watch.existsUntil, watch.since + limitMs)
   }
 
+  /** Returns the latest `pausedUntil` of any member. */
+  anyPausedUntil(limitMs: number): number {
+    return Math.max(...this.watches.keys().map((id) => this.pausedUntil(id, limitMs)))
+  }
+
   hasExited(id: string): boolean {
     return this.watches.get(id)?.isRefused === true
   }

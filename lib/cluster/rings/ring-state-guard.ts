@@ -70,6 +70,8 @@ export class RingStateGuard implements StateGuard {
     if (!canOwnSlots) return -Infinity
     // The member has resumed, and the ring's view is about to show that.
     if (roster.isLive(id)) return Infinity
+    // A paused member may have received the slots of a leaver without having announced that yet.
+    if (roster.get(id)?.state === 'left') return pausedHosts.anyPausedUntil(this.hangMs)
     // The responses arrive within the grace period of an unknown owner.
     if (roster.get(id) === undefined && runtime.now() >= this.askedAt + REQUEST_TIMEOUT_MS) {
       this.askedAt = runtime.now()

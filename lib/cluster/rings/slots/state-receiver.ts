@@ -34,7 +34,8 @@ interface IncomingTransfer {
   readonly from: string
   /** The number of the transfer, or 0 if the sender expects no receipt. */
   readonly number: number
-  lastMessageAt: number
+  /** The time since the latest message. It is counted in polls, so it excludes a pause of this process. */
+  silentMs: number
   /**
    * Resolves when the reservation is granted. The value is a function that frees the reserved
    * capacity.
@@ -76,7 +77,6 @@ export class StateReceiver {
    */
   isLeaving = false
   private readonly deps: StateReceiverDeps
-  private readonly drainMs: number
   private readonly capacity = new Semaphore(MAX_UNPACKING)
   private readonly incoming = new Map<number, IncomingTransfer>()
   /** The slots of each request to resend states that is in flight. */
@@ -86,9 +86,7 @@ export class StateReceiver {
   private receiptsInFlight = 0
 
   constructor(deps: StateReceiverDeps) {
-    const { drainMs } = deps
     this.deps = deps
-    this.drainMs = drainMs
     this.expiry = new CoalescingTimer(deps.runtime, () => this.expire())
   }
 
@@ -143,7 +141,7 @@ export class StateReceiver {
     if (known.state?.received !== offset || known.state.length !== length) return false
     known.state.parts.push(part)
     known.state.received += part.length
-    known.lastMessageAt = this.deps.runtime.now()
+    known.silentMs = 0
     return true
   }
 
@@ -234,16 +232,15 @@ export class StateReceiver {
 
   /** Finds or starts the transfer that a message belongs to. Returns undefined if the message is refused. */
   private transferOf(slot: number, from: string, number: number): IncomingTransfer | undefined {
-    const { runtime, isClaimed } = this.deps
     const known = this.incoming.get(slot)
     if (known?.from === from && known.number === number) {
-      known.lastMessageAt = runtime.now()
+      known.silentMs = 0
       return known
     }
     if (known?.from === from && known.number > number && number > 0) return undefined
-    if (this.isLeaving && !isClaimed(slot)) return undefined
+    if (this.isLeaving && !this.deps.isClaimed(slot)) return undefined
     this.drop(slot)
-    const incoming = { from, number, lastMessageAt: runtime.now() }
+    const incoming = { from, number, silentMs: 0 }
     this.incoming.set(slot, incoming)
     this.expiry.schedule(STATE_EXPIRY_POLL_MS)
     return incoming
@@ -266,13 +263,14 @@ export class StateReceiver {
    * state is complete and its slot has already been assigned to this member.
    */
   private expire(): void {
-    const { runtime, roster, isClaimed } = this.deps
+    const { drainMs, roster, isClaimed } = this.deps
     // Allow the sender to be silent for `drainMs`, because it may spend that long in a hook between
     // two messages.
-    const silentSince = runtime.now() - this.drainMs - STATE_CALL_MS
+    const limitMs = drainMs + STATE_CALL_MS
     for (const [slot, incoming] of this.incoming) {
       if (isComplete(incoming) && isClaimed(slot)) continue
-      if (incoming.lastMessageAt < silentSince || !roster.isLive(incoming.from)) this.drop(slot)
+      incoming.silentMs += STATE_EXPIRY_POLL_MS
+      if (incoming.silentMs > limitMs || !roster.isLive(incoming.from)) this.drop(slot)
     }
     if (this.incoming.size > 0) this.expiry.schedule(STATE_EXPIRY_POLL_MS)
   }

@@ -133,12 +133,15 @@ export class StateSender {
     let timeoutMs = STATE_CALL_MS
     while (leftMs() > 0 && transfer.isWanted()) {
       const limitMs = Math.min(timeoutMs, leftMs())
+      const dueAt = runtime.now() + limitMs + STATE_RETRY_MS
       if (await this.sendParts(transfer, limitMs, transfer.isWanted, onKept)) return true
       if (isUnhandled(transfer.cause) && runtime.now() >= transfer.hooksDueAt) break
       // On a slow link, a chunk spends most of its time queued behind other chunks, so allow more
       // time.
       if ((transfer.cause as { code?: string } | undefined)?.code === 'DEADLINE') timeoutMs *= 2
       await sleep(runtime, STATE_RETRY_MS)
+      // A pause of this process must not count against the receiver.
+      progress.at += Math.max(0, runtime.now() - dueAt)
     }
     // There is nothing to lose if the slot has no state.
     return transfer.state === undefined
