@@ -5,9 +5,10 @@ import { bodyLimit } from 'hono/body-limit'
 const NAME = '{[\\w.:-]{1,128}}'
 const [TENANT, ENDPOINT] = [`/:tenant${NAME}`, `/:tenant${NAME}/endpoints/:name${NAME}`]
 const RETRY = { 'retry-after': '1' }
-const REFUSALS = ['NO_ENDPOINTS', 'TOO_MANY']
 const RESPONSES = new Map([
   ['BAD_OPTION', ['The time zone, the position or the Idempotency-Key is invalid.\n', 400]],
+  ['NO_ENDPOINTS', ['The tenant has no endpoint.\n', 409]],
+  ['TOO_MANY', ['The tenant has too many endpoints.\n', 409]],
   ['CALL_ID_REUSED', ['The Idempotency-Key belongs to another event.\n', 422]],
   ['BUSY', ['The service is busy.\n', 503, RETRY]],
   ['DEADLINE', ['Repeat the request with the same Idempotency-Key.\n', 504, RETRY]],
@@ -50,7 +51,6 @@ export function createRoutes({ cluster, tenants, limits, deliveries, receiver })
   })
   return app.onError((error, c) => {
     if (error.getResponse) return error.getResponse()
-    if (REFUSALS.includes(error.code)) return c.text(`${error.message}\n`, 409)
     if (RESPONSES.has(error.code)) return c.text(...RESPONSES.get(error.code))
     console.error(error)
     return c.text('The request failed.\n', 500)
