@@ -23,6 +23,8 @@ t.test('the status counts the running keys, and names the members without a list
     t.notMatch(render(statuses()), /keys|list/, 'a ring without eachKey needs no list')
     t.same(metric.samples(clusters[0]), [])
 
+    // A member that uses nothing of the ring would own no slots.
+    rings[2].on('acquire', () => {})
     rings[0].eachKey(follow).set(KEYS)
     const late = rings[1].eachKey(follow)
     await world.sleep(1_000)
