@@ -1,10 +1,8 @@
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import t from 'tap'
-import {
-  databasesClosed,
-  EmbeddedDatabases,
-} from '../../../../sim/simulate/processes/embedded-databases.js'
+import { EmbeddedDatabases } from '../../../../sim/simulate/processes/embedded-databases.js'
+import { cleanupsFinished } from '../../../../sim/simulate/context/real-cleanup.js'
 import { simulate } from '../../../../sim/simulate/simulate.js'
 import { entryOf } from '../../exec/programs.js'
 
@@ -124,6 +122,6 @@ t.test('an exit inside a SQL function closes the database after the statement', 
   db.function()
   databases.dispose()
   t.ok(db.isOpen)
-  await databasesClosed()
+  await cleanupsFinished()
   t.notOk(db.isOpen)
 })
