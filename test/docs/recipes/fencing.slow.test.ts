@@ -4,7 +4,11 @@ import { OUTAGE, SPLIT_BRAIN } from './fencing-plans.js'
 import { CARTS, LIVE_OBJECTS, LOST, recipeOf } from './fencing-services.js'
 import { prepareRecipe } from './recipe-run.js'
 
-const BOTH = { durationMs: 26_000, faults: [...OUTAGE.faults, ...SPLIT_BRAIN.faults] }
+/** A member with live objects takes slots in a minority only after 30 s, so the partition must last longer. */
+const BOTH = {
+  durationMs: 56_000,
+  faults: [...OUTAGE.faults, { ...SPLIT_BRAIN.faults[0], forMs: 48_000 }],
+}
 
 t.test('a late write erases confirmed writes unless versions are compared', async (t) => {
   await t.resolves(prepareRecipe(t, recipeOf(CARTS, VERSIONED.pg))(OUTAGE))
