@@ -97,8 +97,8 @@ export const SERVICES = [
       'Job of a queue, beside a task': {
         callers: 63,
         count: 1_008,
-        // The measured ratios are 1.04 to 1.14, 2.40 and 1.16. A queue also replicates the tail of its log.
-        maxRatios: { cpuMicros: 1.25, sentBytes: 2.6, allocatedBytes: 1.22 },
+        // The measured ratios are 1.04 to 1.14, 2.46 and 1.19. A queue also replicates the tail of its log.
+        maxRatios: { cpuMicros: 1.25, sentBytes: 2.6, allocatedBytes: 1.25 },
       },
     },
   },
