@@ -1,6 +1,6 @@
 // Helpers for the parts that repeat their measurements in interleaved runs, and report the spread.
 import { baselineFolder } from '../baseline.js'
-import { formatNumber, median } from '../report.js'
+import { formatNumber, median, percentile } from '../report.js'
 
 /** Returns the builds to measure by name, as options for a `Service`. The current build is last. */
 export function buildsOf({ compare, release, build }) {
@@ -34,4 +34,17 @@ export const formatRuns = (values, digits = 0) => withRange(median(values), valu
 export function formatRatio(values, baselines) {
   const ratios = values.map((value, run) => value / baselines[run])
   return withRange(median(values) / median(baselines), ratios, 2)
+}
+
+/** Formats the median of the rounds, followed by their quartiles. */
+export function formatQuartiles(values, digits = 0) {
+  const quartiles = [0.25, 0.75].map((fraction) => percentile(values, fraction))
+  return withRange(median(values), quartiles, digits)
+}
+
+/** Formats the median and the quartiles of the ratios within each round. A system has no ratio to itself. */
+export function formatRatioQuartiles(values, baselines) {
+  if (values === baselines) return '–'
+  const ratios = values.map((value, round) => value / baselines[round])
+  return formatQuartiles(ratios, 2)
 }

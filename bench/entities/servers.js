@@ -64,18 +64,28 @@ async function startWorkerd() {
   return { address, stop }
 }
 
-/** Starts a Redis server that accepts TLS, with a self-signed certificate that the clients verify. */
-async function startRedisWithTls() {
+/**
+ * Starts a Redis server that accepts only TLS on its port, with a self-signed certificate that the clients
+ * verify. If `primary` is the address of another such server, the new server replicates it over TLS.
+ */
+export async function startRedisWithTls(primary) {
   const cwd = mkdtempSync(join(tmpdir(), 'gyre-tls-'))
-  const [cert, key] = [join(cwd, 'cert.pem'), join(cwd, 'key.pem')]
+  const [cert, key, ca] = ['cert.pem', 'key.pem', 'ca.pem'].map((name) => join(cwd, name))
   const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=redis'
   execFileSync('openssl', [...request.split(' '), '-out', cert, '-keyout', key], { stdio: 'pipe' })
   const port = await freePort()
   const settings = { port, 'cert-file': cert, 'key-file': key, 'auth-clients': 'no' }
-  const args = Object.entries(settings).flatMap(([name, value]) => [`--tls-${name}`, `${value}`])
-  const server = await startRedis(0, [...WITHOUT_LOG, ...args])
+  const args = [...WITHOUT_LOG, '--repl-diskless-sync-delay', '0']
+  if (primary !== undefined) {
+    writeFileSync(ca, primary.tls.ca)
+    Object.assign(settings, { replication: 'yes', 'ca-cert-file': ca })
+    args.push('--replicaof', '127.0.0.1', String(primary.port))
+  }
+  args.push(...Object.entries(settings).flatMap(([name, value]) => [`--tls-${name}`, `${value}`]))
+  const server = await startRedis(0, args)
   return {
     address: { port, tls: { ca: readFileSync(cert, 'utf8'), servername: 'redis' } },
+    path: server.path,
     stop: () => server.stop().then(() => rmSync(cwd, { recursive: true })),
   }
 }

@@ -1,4 +1,4 @@
-// The part of the entities benchmark in which every process writes, at a steady rate or in a loop.
+// The part of the entities benchmark in which every process writes, at a steady rate or after an idle period.
 import { formatNumber, median, percentile, sleep, table } from '../report.js'
 import { warmUp } from '../warm-up.js'
 import { buildsOf, counters, formatRatio, formatRuns, valuesOf } from './runs.js'
@@ -8,13 +8,12 @@ import { withServices } from './service.js'
 const PROCESSES = 3
 const KEYS = 10_000
 
-/** The rates and the numbers of callers are the totals of all processes. */
+/** The rates and the number of callers are the totals of all processes. */
 const WORKLOADS = {
   lowRate: { perSecond: 300, ms: 2_000 },
   highRate: { perSecond: 3_000, ms: 2_000 },
-  fewCallers: { callers: 3, ms: 1_500 },
-  manyCallers: { callers: 63, ms: 1_500 },
 }
+const BURST = { callers: 63, ms: 1_500 }
 /** Within this time, V8 shrinks the heap of an idle process, and discards optimised code. */
 const IDLE_MS = 30_000
 
@@ -74,7 +73,7 @@ async function alternate(services, settings) {
   }
   const measureAfterIdle = async (system) => {
     await sleep(Math.max(0, system.idleSince + IDLE_MS * timeScale - performance.now()))
-    system.results.afterIdle.push(await measure(system, WORKLOADS.manyCallers))
+    system.results.afterIdle.push(await measure(system, BURST))
   }
   for (let run = 0; run < runs; run++) {
     for (const system of systems) {
@@ -115,7 +114,7 @@ export function describeSteady({ current, plain, redlock, redlockTls, earlier, r
     ['Redis with redlock, unencrypted', '÷ redlock', redlock],
     [`Release ${release}`, `÷ ${release}`, earlier],
   ].filter(([, , results]) => results !== undefined)
-  const workloads = { ...WORKLOADS, afterIdle: WORKLOADS.manyCallers }
+  const workloads = { ...WORKLOADS, afterIdle: BURST }
   const rows = Object.entries(workloads).flatMap(([workload, { perSecond, callers }]) => {
     const load = callers ? `${callers} callers` : `${formatNumber(perSecond)} writes/s`
     const row = (label, field, digits) => {
@@ -134,7 +133,6 @@ export function describeSteady({ current, plain, redlock, redlockTls, earlier, r
       ]
     }
     const cpuRow = row('CPU time per write (µs)', 'cpuMicros')
-    if (callers) return [row('writes per second', 'perSecond'), cpuRow]
     return [row('median latency (ms)', 'medianMs', 2), row('p99 latency (ms)', 'p99Ms', 1), cpuRow]
   })
   return table(`Writes from three processes, over ${current.highRate.length} runs`, [

@@ -24,13 +24,38 @@ With \`keys\`, gyre's requests use [TLS](../internals/protocol.md#tls-between-me
 gyre's throughput varies by a third between runs. Over a custom \`transport\`, each message is encrypted separately, which is slower.`,
   },
   {
-    heading: 'How fast is the memory store?',
+    heading: 'What does a write cost?',
+    benchmark: 'safety',
+    part: 'writes',
+    peers: ['redlock'],
+    note: `The memory store encrypts its traffic, and confirms a write once a second process has it. With the alternative, each call locks a key with redlock, reads and writes the key in Redis, and unlocks it.
+Redis is equally safe with TLS, a replica and \`WAIT\`. By default, it keeps one copy and encrypts nothing. The CPU time includes the Redis servers, and a ratio above 1 means that gyre needs more.`,
+  },
+  {
+    heading: 'How long does a write take?',
     benchmark: 'entities',
     part: 'steady',
     peers: ['redlock'],
-    note: `The alternative is one Redis server without persistence. Each call locks a key with redlock, reads and writes the key, and unlocks it. The memory store keeps two copies, whereas Redis keeps one.
-gyre is slower than unencrypted redlock on loopback, especially with \`keys\` and few callers, because hardly any messages then share a socket write.
-Loopback hides round trips, of which an entity write needs at most two and redlock needs four. gyre is also slower after an idle period, as the last two rows show.`,
+    note: `In this table, Redis has no replica. gyre is slower than unencrypted redlock at a steady rate, because hardly any messages then share a socket write, and after an idle period.
+Loopback hides round trips, of which an entity write needs at most two and redlock needs four.`,
+  },
+  {
+    heading: 'What does a job cost?',
+    benchmark: 'safety',
+    part: 'jobs',
+    note: `The queue has a backlog on 100 keys, and keeps the order of each key, whereas BullMQ and tasks keep no order. The first two rows have equal encryption, copies and acknowledgements.
+On Redis, gyre uses the same single, unencrypted server as BullMQ with its defaults, and needs more CPU time. The CPU time includes the Redis servers and the deletion of the job.
+A task that destroys its entity leaves a [receipt](entity-records.md#receipts) for ten minutes.
+
+Each system is idle for about ten seconds before each of its rounds, so the figures describe bursts. With shorter pauses, a queue's job costs about a third less.`,
+  },
+  {
+    heading: 'What does a job cost on PostgreSQL?',
+    benchmark: 'postgres',
+    part: 'jobs',
+    peers: ['pg-boss', 'graphile-worker'],
+    note: `All systems use the same server, which flushes every commit. The first two rows have a backlog on 100 keys, and keep the order of each key.
+The CPU time includes the server and the deletion of the job.`,
   },
 ]
 
@@ -78,24 +103,11 @@ They wait until their owner is declared faulty, and the last of those verdicts v
 but its logic must run inside Redis. The Redis server has no encryption, persistence or replica. All processes and the relay that delays the packets share two cores, so CPU time also limits the rows with 63 callers.`,
   },
   {
-    heading: 'What does a job cost with equal safety?',
-    benchmark: 'safety',
-    part: 'jobs',
-    note: `gyre deletes a finished job after ten minutes, when the [receipt](../docs/reference/entity-records.md#receipts) of the call that submitted it expires. The last column shows
-how much heap these receipts occupy in the whole cluster. Like BullMQ without a replica, gyre on Redis keeps one copy.`,
-  },
-  {
     heading: 'How do entities on PostgreSQL compare with plain SQL?',
     benchmark: 'postgres',
     part: 'calls',
     peers: ['pg'],
     note: `The database flushes every commit, and its CPU time is included. A single call costs more than a plain statement, because the call usually travels to the entity's owner first.`,
-  },
-  {
-    heading: 'How do tasks compare with job queues on PostgreSQL?',
-    benchmark: 'postgres',
-    part: 'jobs',
-    peers: ['pg-boss', 'graphile-worker'],
   },
   {
     heading: 'Which bugs do random faults find?',

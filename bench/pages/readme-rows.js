@@ -5,7 +5,6 @@ import { valuesOf } from '../entities/runs.js'
 import { formatNumber, median } from '../report.js'
 import { versionOf } from '../results.js'
 
-const formatMedian = (runs, field) => formatNumber(median(valuesOf(runs, field)))
 const setUpOf = ({ environment: { node, cores, cpu } }) =>
   `Node.js ${node} on ${cores} cores (${cpu})`
 
@@ -19,7 +18,7 @@ function detectionRow({ agents }) {
   return row(
     `All survivors detect \`kill -9\` of 1 of ${gyre.nodes} processes (median, \`keys\`)`,
     gyre,
-    [peer?.label, peer],
+    [`${peer?.label}, unencrypted`, peer],
     ({ killMedianMs }) => `${formatNumber(killMedianMs)} ms`,
   )
 }
@@ -28,26 +27,46 @@ function requestRow(run) {
   return row(
     'Requests per second between two processes, 128 in flight',
     run.forward.gyre,
-    [`Moleculer ${versionOf('moleculer', run)}`, run.forward.moleculer],
+    [`Moleculer ${versionOf('moleculer', run)}, unencrypted`, run.forward.moleculer],
     ({ perSecond }) => formatNumber(perSecond),
   )
 }
 
-function writeRow(run) {
-  const { current, redlock } = run.entities.steady
-  return row(
-    'Entity writes per second in the memory store, 3 callers, loopback',
-    current,
-    [`Redis with redlock ${versionOf('redlock', run)}`, redlock],
-    ({ fewCallers }) => formatMedian(fewCallers, 'perSecond'),
+const formatMicros = (values) => `${formatNumber(median(values))} µs`
+
+/** Returns the row of a peer that is as safe as the memory store, and the row of the peer's defaults. */
+function safetyRows(label, peer, costsOf) {
+  const [own, equal, plain] = ['memory', 'equal', 'plain'].map((name) =>
+    formatMicros(costsOf(name)),
+  )
+  return [
+    [label, own, `${peer}, TLS, replica and \`WAIT\`: ${equal}`],
+    ['The same, beside one unencrypted copy', own, `${peer}, defaults: ${plain}`],
+  ]
+}
+
+function writeRows(run) {
+  return safetyRows(
+    'CPU time per entity write in the memory store, 3 callers',
+    `redlock ${versionOf('redlock', run)}`,
+    (name) => valuesOf(run.safety.writes[name].fewCallers, 'cpuMicros'),
   )
 }
 
-/** Each row, with the results that a run must contain for that row. */
+function jobRows({ safety: { jobs } }) {
+  return safetyRows(
+    'CPU time per job of a queue in the memory store, 100 keys',
+    `BullMQ ${jobs.version}`,
+    (name) => jobs.systems[name].cpuMicros,
+  )
+}
+
+/** Each group of rows, with the results that a run must contain for that group. */
 const ROWS = [
-  [detectionRow, (run) => run.agents],
-  [requestRow, (run) => run.forward],
-  [writeRow, (run) => run.entities?.steady],
+  [(run) => [detectionRow(run)], (run) => run.agents],
+  [(run) => [requestRow(run)], (run) => run.forward],
+  [writeRows, (run) => run.safety?.writes],
+  [jobRows, (run) => run.safety?.jobs],
 ]
 
 export function readmeRows(runs) {
@@ -58,13 +77,11 @@ export function readmeRows(runs) {
       `the README's rows mix ${[...setUps].join(' and ')}; measure all rows on one machine`,
     )
   }
-  const versions = [...new Set(sources.map(({ environment }) => environment.gyre))].sort()
+  const versions = [...new Set(sources.map(({ environment }) => environment.gyre))].sort(
+    new Intl.Collator('en', { numeric: true }).compare,
+  )
   return [
-    [
-      ...setUps,
-      `gyre ${versions.join(', ')} with \`keys\``,
-      'Comparison in the same run, unencrypted',
-    ],
-    ...ROWS.map(([render], at) => render(sources[at])),
+    [...setUps, `gyre ${versions.join(', ')} with \`keys\``, 'Comparison in the same run'],
+    ...ROWS.flatMap(([render], at) => render(sources[at])),
   ]
 }

@@ -5,11 +5,14 @@ import { SHARED_KEYS, loadBuild } from '../entities/build.js'
 const KEYS = 1_000
 const PLACES = 50
 const SUBMITTERS = 20
+const QUEUE_KEYS = 100
 const DAY_MS = 86_400_000
 
 let pool
 let cluster
 let system
+/** While this promise is pending, the jobs wait, so that a backlog forms. */
+let hold
 let [writes, submitted, completed, clockOffsetMs] = [0, 0, 0, 0]
 
 const valueOf = async (text) => Number(Object.values((await pool.query(text)).rows[0])[0])
@@ -24,7 +27,7 @@ function createStore({ postgresStore }) {
   }
 }
 
-async function openType(name, createClass, { index, seeds }, options) {
+async function join({ index, seeds }) {
   const gyre = await loadBuild(process.argv[2], ['.', './entities', './postgres'])
   cluster = await gyre.joinCluster({
     id: `m${index}`,
@@ -32,8 +35,37 @@ async function openType(name, createClass, { index, seeds }, options) {
     keys: SHARED_KEYS,
     seeds,
   })
-  const store = createStore(gyre)
-  return gyre.entities(cluster, name, createClass(gyre), { store, ...options })
+  return gyre
+}
+
+async function openType(name, createClass, member, options) {
+  const gyre = await join(member)
+  return gyre.entities(cluster, name, createClass(gyre), { store: createStore(gyre), ...options })
+}
+
+async function runJobs(count) {
+  await hold?.promise
+  completed += count
+}
+
+async function openPgBoss({ index }, queueOptions, workOptions, sendOptionsOf) {
+  const { PgBoss } = await import('pg-boss')
+  const db = { executeSql: (text, values) => pool.query(text, values) }
+  const boss = await new PgBoss({ db, supervise: false, schedule: false }).start()
+  await boss.createQueue('jobs', queueOptions)
+  const options = { pollingIntervalSeconds: 0.5, ...workOptions }
+  await boss.work('jobs', options, (jobs) => runJobs(jobs.length))
+  return {
+    submit: (n) => boss.send('jobs', { n }, sendOptionsOf?.(n)),
+    countUnfinished: () => valueOf("select count(*) from pgboss.job where state < 'completed'"),
+    countKept: () => valueOf('select count(*) from pgboss.job'),
+    // pg-boss deletes a job 7 days after its completion.
+    async ageJobs() {
+      if (index > 0) return
+      await pool.query("update pgboss.job set completed_on = now() - interval '8 days'")
+    },
+    cleanUp: () => index === 0 && boss.supervise(),
+  }
 }
 
 /** The same operations in plain SQL. With `isPrepared`, each connection plans a statement only once. */
@@ -120,7 +152,7 @@ const SYSTEMS = {
         }
       }
     }
-    const runJob = async (_context, { n }) => n
+    const runJob = async (_context, { n }) => (await hold?.promise, n)
     const jobs = await openType('jobs', createClass, member, { maxTasks: PLACES })
     const count = (condition) => {
       return valueOf(`select count(*) from gyre_entities where type = 'jobs' and ${condition}`)
@@ -134,6 +166,18 @@ const SYSTEMS = {
     }
   },
 
+  async queue(member) {
+    const gyre = await join(member)
+    const options = { store: createStore(gyre), maxTasks: PLACES }
+    const jobs = gyre.queue(cluster, 'jobs', () => runJobs(1), options)
+    return {
+      submit: (n) => jobs.get(`k${n % QUEUE_KEYS}`).add({ n }),
+      countUnfinished() {
+        return valueOf("select count(*) from gyre_entities where type = 'jobs' and wake_at < 1e12")
+      },
+    }
+  },
+
   async 'graphile-worker'() {
     const { run, Logger } = await import('graphile-worker')
     const runner = await run({
@@ -142,7 +186,7 @@ const SYSTEMS = {
       noHandleSignals: true,
       logger: new Logger(() => () => {}),
       parsedCronItems: [],
-      taskList: { job: async () => void completed++ },
+      taskList: { job: () => runJobs(1) },
       preset: {
         worker: { localQueue: { size: 500 }, completeJobBatchDelay: 0, failJobBatchDelay: 0 },
       },
@@ -153,24 +197,13 @@ const SYSTEMS = {
     }
   },
 
-  async 'pg-boss'({ index }) {
-    const { PgBoss } = await import('pg-boss')
-    const db = { executeSql: (text, values) => pool.query(text, values) }
-    const boss = await new PgBoss({ db, supervise: false, schedule: false }).start()
-    await boss.createQueue('jobs')
-    const options = { batchSize: 500, pollingIntervalSeconds: 0.5 }
-    await boss.work('jobs', options, async (jobs) => void (completed += jobs.length))
-    return {
-      submit: (n) => boss.send('jobs', { n }),
-      countUnfinished: () => valueOf("select count(*) from pgboss.job where state < 'completed'"),
-      countKept: () => valueOf('select count(*) from pgboss.job'),
-      // pg-boss deletes a job 7 days after its completion.
-      async ageJobs() {
-        if (index > 0) return
-        await pool.query("update pgboss.job set completed_on = now() - interval '8 days'")
-      },
-      cleanUp: () => index === 0 && boss.supervise(),
-    }
+  'pg-boss': (member) => openPgBoss(member, {}, { batchSize: 500 }),
+
+  // A fetch returns at most one job of each key, so larger batches would never be full, and would wait for a poll.
+  orderedPgBoss(member) {
+    const options = { batchSize: Math.floor(QUEUE_KEYS / 3), burstWhenBatchFull: true }
+    const sendOptionsOf = (n) => ({ singletonKey: `k${n % QUEUE_KEYS}` })
+    return openPgBoss(member, { policy: 'key_strict_fifo' }, options, sendOptionsOf)
   },
 }
 
@@ -215,6 +248,8 @@ const COMMANDS = {
     await pool.query(`vacuum (analyze, truncate off) ${rows.map(({ name }) => name).join()}`)
   },
 
+  hold: () => void (hold = Promise.withResolvers()),
+  release: () => hold.resolve(),
   writes: () => writes,
   completed: () => completed,
 }

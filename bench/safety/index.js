@@ -1,17 +1,11 @@
-// Compares the CPU time of the memory store, which keeps two copies, with peers on Redis that keep one
-// copy or two. `--set parts=writes` or `--set parts=jobs` runs one part.
+// Compares the memory store with peers on Redis, first with equal encryption, copies and acknowledgements, and
+// then with the peers' defaults. `--set parts=writes` or `--set parts=jobs` runs one part.
 import { describeJobs, measureJobs } from './jobs.js'
 import { withRedisSetUps } from './servers.js'
 import { describeWrites, measureWrites } from './writes.js'
 
 const PARTS = { writes: [measureWrites, describeWrites], jobs: [measureJobs, describeJobs] }
 export const SAFETY_PARTS = Object.keys(PARTS)
-
-const serverCpuSeconds = () => 0
-const MEMORY_STORES = {
-  memory: { serverCpuSeconds, flags: ['--max-semi-space-size=16'] },
-  smallYoung: { serverCpuSeconds, flags: ['--max-semi-space-size=1'] },
-}
 
 export function benchSafety({ parts = SAFETY_PARTS.join(), rounds = 9, scale = 1 }) {
   const names = parts.split(',')
@@ -22,7 +16,7 @@ export function benchSafety({ parts = SAFETY_PARTS.join(), rounds = 9, scale = 1
   return withRedisSetUps(async (peers) => {
     const results = {}
     for (const part of names) {
-      results[part] = await PARTS[part][0](MEMORY_STORES, peers, { rounds, scale })
+      results[part] = await PARTS[part][0](peers, { rounds, scale })
     }
     return results
   })

@@ -1,16 +1,23 @@
-import { formatRatio, formatRuns, inTurn } from '../entities/runs.js'
+import { formatQuartiles, formatRatioQuartiles, inTurn } from '../entities/runs.js'
 import { formatNumber, sleep, table } from '../report.js'
 import { installBullMq, withFleets } from '../tasks/fleet.js'
 import { runEmptyJobs } from '../tasks/trials.js'
 import { labelsOf } from './labels.js'
 
-const WARM_UP_ROUNDS = 5
+const WARM_UP_ROUNDS = 6
 const JOBS_PER_PROCESS = 1_200
 /** An owner trusts no expiry time in its first minute. */
 const FIRST_MINUTE_MS = 61_000
-const RECEIPT_SECONDS = 600
+const KEYS = 100
+const LABELS = {
+  memory: 'Queue, memory store with `keys`',
+  ...labelsOf('BullMQ'),
+  redis: 'Queue, Redis',
+  memoryTasks: 'Tasks, memory store with `keys`',
+  redisTasks: 'Tasks, Redis',
+}
 
-/** Lets gyre delete the rows of the finished jobs, and returns what each job has cost and occupied. */
+/** Lets gyre delete the rows of the finished tasks, and returns what each job has cost and occupied. */
 async function measureDeletion(fleet, serverCpuSeconds) {
   const cpuSeconds = async () => (await fleet.total('cpuSeconds')) + (await serverCpuSeconds())
   const [jobs, heapBytes] = [await fleet.total('completed'), await fleet.total('heapBytes')]
@@ -26,12 +33,17 @@ async function measureDeletion(fleet, serverCpuSeconds) {
   }
 }
 
-export async function measureJobs(stores, peers, { rounds, scale }) {
+export async function measureJobs(peers, { rounds, scale }) {
   const version = installBullMq()
   const { connection, serverCpuSeconds } = peers.plain
-  const gyre = { ...stores, redis: { port: connection.port, serverCpuSeconds } }
-  const setUps = { ...gyre }
-  for (const [name, peer] of Object.entries(peers)) setUps[name] = { ...peer, bullmq: {} }
+  const [memory, redis] = [
+    { serverCpuSeconds: () => 0 },
+    { port: connection.port, serverCpuSeconds },
+  ]
+  const tasks = { memoryTasks: memory, redisTasks: redis }
+  const all = { memory: { ...memory, keys: KEYS }, redis: { ...redis, keys: KEYS }, ...tasks }
+  for (const [name, peer] of Object.entries(peers)) all[name] = { ...peer, bullmq: {} }
+  const setUps = Object.fromEntries(Object.keys(LABELS).map((name) => [name, all[name]]))
   const systems = Object.fromEntries(Object.keys(setUps).map((name) => [name, { cpuMicros: [] }]))
   await withFleets(setUps, { concurrency: 50 }, async (fleets) => {
     const firstMinute = sleep(FIRST_MINUTE_MS)
@@ -46,31 +58,36 @@ export async function measureJobs(stores, peers, { rounds, scale }) {
     const addDeletion = async ([name, setUp]) => {
       Object.assign(systems[name], await measureDeletion(fleets[name], setUp.serverCpuSeconds))
     }
-    await Promise.all(Object.entries(gyre).map(addDeletion))
+    await Promise.all(Object.entries(tasks).map(addDeletion))
   })
   return { version, systems }
 }
 
-/** Returns the CPU time per job in each round. BullMQ deletes a job within the round. */
+/** Returns the CPU time per job in each round. A queue and BullMQ delete a job within the round. */
 function withDeletion({ cpuMicros, deletionMicros = 0 }) {
   return cpuMicros.map((micros) => micros + deletionMicros)
 }
 
 export function describeJobs({ version, systems }) {
-  const rows = Object.entries(labelsOf('BullMQ')).map(([name, label]) => {
-    const { deletionMicros, keptBytes } = systems[name]
-    const costs = withDeletion(systems[name])
-    return [
-      label,
-      formatRuns(costs),
-      name === 'memory' ? '–' : formatRatio(costs, withDeletion(systems.memory)),
-      formatNumber(deletionMicros),
-      name === 'memory' ? formatNumber((keptBytes * 1_000 * RECEIPT_SECONDS) / 2 ** 20) : '–',
-    ]
-  })
-  const heap = 'Receipts at 1,000 jobs/s (MiB)'
-  return table(`CPU time per empty job, including its deletion, beside BullMQ ${version}`, [
-    ['System', 'CPU (µs)', '÷ first row', 'Later deletion (µs)', heap],
+  const costs = Object.fromEntries(
+    Object.entries(systems).map(([name, system]) => [name, withDeletion(system)]),
+  )
+  const rows = Object.entries(LABELS).map(([name, label]) => [
+    label,
+    formatQuartiles(costs[name]),
+    formatRatioQuartiles(costs.memory, costs[name]),
+    // Only BullMQ without a replica is as safe as a queue on one Redis server.
+    ['plain', 'pipelined'].includes(name) ? formatRatioQuartiles(costs.redis, costs[name]) : '–',
+    formatNumber(name === 'memoryTasks' ? systems[name].keptBytes : undefined),
+  ])
+  return table(`CPU time per empty job beside BullMQ ${version}, as medians with quartiles`, [
+    [
+      'System',
+      'CPU (µs)',
+      'First row ÷ this row',
+      'Queue on Redis ÷ this row',
+      'Heap per receipt (bytes)',
+    ],
     ...rows,
   ])
 }

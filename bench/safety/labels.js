@@ -1,12 +1,9 @@
-/** Returns the labels of the compared systems, in display order. */
+/** Returns the labels of a peer's set-ups, in display order. The first set-up is as safe as the memory store. */
 export function labelsOf(peer) {
   return {
-    memory: 'gyre, memory store',
-    smallYoung: 'gyre, memory store, semi-space of 1 MiB',
-    redis: 'gyre, Redis',
-    replicated: `${peer}, replica`,
-    pipelinedReplicated: `${peer}, replica, pipelined`,
-    plain: peer,
-    pipelined: `${peer}, pipelined`,
+    equal: `${peer}, TLS, replica and \`WAIT\``,
+    plain: `${peer}, defaults`,
+    equalPipelined: `${peer}, TLS, replica and \`WAIT\`, pipelined`,
+    pipelined: `${peer}, Unix socket, pipelined`,
   }
 }

@@ -1,5 +1,6 @@
 import { noRedis, startRedis, WITHOUT_LOG } from '../../test/support/redis.js'
 import { until } from '../../test/support/until.js'
+import { startRedisWithTls } from '../entities/servers.js'
 import { freePort } from '../report.js'
 
 /** Returns the CPU time that the server of an ioredis client has used, in seconds. */
@@ -9,45 +10,38 @@ export async function redisCpuSeconds(client) {
 }
 
 /**
- * Starts a single Redis server, and a primary with a replica. Passes four set-ups to `use`, each with
- * the `connection` options of ioredis, the number of `replicas`, and `serverCpuSeconds`.
+ * Starts a primary and a replica that use TLS, and a single Redis server that does not. Passes four set-ups to
+ * `use`, each with the `connection` options of ioredis, the number of `replicas`, and `serverCpuSeconds`.
  */
 export async function withRedisSetUps(use) {
   if (noRedis) throw new Error(`cannot compare with Redis (${noRedis}); install redis-server`)
   const { Redis } = await import('ioredis')
   const servers = []
-  async function start(...args) {
-    const port = await freePort()
-    const { path, stop } = await startRedis(port, [
-      ...WITHOUT_LOG,
-      '--repl-diskless-sync-delay',
-      '0',
-      ...args,
-    ])
+  function keep(server) {
     // The server may not listen yet, in which case the client reconnects.
-    servers.push({ port, path, stop, client: new Redis({ path }).on('error', () => {}) })
+    servers.push({ ...server, client: new Redis({ path: server.path }).on('error', () => {}) })
     return servers.at(-1)
   }
-  function setUp(isPipelined, ...group) {
-    const [{ port, path }] = group
-    return {
-      connection: isPipelined ? { path, enableAutoPipelining: true } : { host: '127.0.0.1', port },
-      replicas: group.length - 1,
-      async serverCpuSeconds() {
-        const times = await Promise.all(group.map(({ client }) => redisCpuSeconds(client)))
-        return times.reduce((a, b) => a + b)
-      },
-    }
-  }
+  const setUp = (connection, ...group) => ({
+    connection,
+    replicas: group.length - 1,
+    async serverCpuSeconds() {
+      const times = await Promise.all(group.map(({ client }) => redisCpuSeconds(client)))
+      return times.reduce((a, b) => a + b)
+    },
+  })
   try {
-    const [single, primary] = [await start(), await start()]
-    const replica = await start('--replicaof', '127.0.0.1', String(primary.port))
+    const [host, port] = ['127.0.0.1', await freePort()]
+    const single = keep(await startRedis(port, WITHOUT_LOG))
+    const primary = keep(await startRedisWithTls())
+    const replica = keep(await startRedisWithTls(primary.address))
     await until(async () => (await primary.client.info('replication')).includes('state=online'))
+    const secure = { host, ...primary.address }
     return await use({
-      plain: setUp(false, single),
-      pipelined: setUp(true, single),
-      replicated: setUp(false, primary, replica),
-      pipelinedReplicated: setUp(true, primary, replica),
+      equal: setUp(secure, primary, replica),
+      equalPipelined: setUp({ ...secure, enableAutoPipelining: true }, primary, replica),
+      plain: setUp({ host, port }, single),
+      pipelined: setUp({ path: single.path, enableAutoPipelining: true }, single),
     })
   } finally {
     for (const { client } of servers) client.disconnect()

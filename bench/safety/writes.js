@@ -1,4 +1,10 @@
-import { counters, formatRatio, formatRuns, inTurn, valuesOf } from '../entities/runs.js'
+import {
+  counters,
+  formatQuartiles,
+  formatRatioQuartiles,
+  inTurn,
+  valuesOf,
+} from '../entities/runs.js'
 import { withServices } from '../entities/service.js'
 import { table } from '../report.js'
 import { turnsOf, warmUp } from '../warm-up.js'
@@ -7,39 +13,53 @@ import { labelsOf } from './labels.js'
 const [PROCESSES, KEYS] = [3, 10_000]
 const LOADS = { fewCallers: 3, manyCallers: 63 }
 const ROUND_MS = 300
+/** The memory stores, each with its options of Node.js. */
+const STORES = { memory: [], smallYoung: ['--max-semi-space-size=1'] }
+const LABELS = {
+  memory: 'gyre with `keys`',
+  ...labelsOf('redlock'),
+  smallYoung: 'gyre with `keys`, semi-space of 1 MiB',
+}
 
 const sum = (values) => values.reduce((a, b) => a + b)
 
-/** Returns the CPU time per write in microseconds, for each system, load and round. */
-export function measureWrites(stores, peers, { rounds, scale }) {
-  const [setUps, options, results, calls] = [{ ...stores, ...peers }, {}, {}, {}]
-  for (const [name, { flags, connection, replicas }] of Object.entries(setUps)) {
-    const redlock = { system: 'redlock-custom', address: { connection, replicas } }
-    // Only the row that shows the cost of a small young generation changes a flag of Node.js.
-    options[name] = name in peers ? redlock : counters(1, name === 'smallYoung' ? { flags } : {})
+/** Returns the CPU time per write and the writes per second, for each system, load and round. */
+export function measureWrites(peers, { rounds, scale }) {
+  const [options, results, calls] = [{}, {}, {}]
+  for (const name of Object.keys(LABELS)) {
+    const { connection, replicas } = peers[name] ?? {}
+    options[name] = connection
+      ? { system: 'redlock-custom', address: { connection, replicas } }
+      : counters(1, { flags: STORES[name], isEncrypted: true })
     results[name] = { fewCallers: [], manyCallers: [] }
     calls[name] = 0
   }
   async function measure(name, service, callers, ms) {
     const cpuMs = async () => {
-      return sum(await service.callAll('cpuMs')) + 1_000 * (await setUps[name].serverCpuSeconds())
+      const serverSeconds = (await peers[name]?.serverCpuSeconds()) ?? 0
+      return sum(await service.callAll('cpuMs')) + 1_000 * serverSeconds
     }
     const before = await cpuMs()
     const load = { callers: callers / PROCESSES, keys: KEYS, ms }
-    const count = sum(valuesOf(await service.callAll('increment', load), 'calls'))
+    const loops = await service.callAll('increment', load)
+    const count = sum(valuesOf(loops, 'calls'))
     calls[name] += count
-    return { calls: count, cpuMicros: Math.round((1_000 * ((await cpuMs()) - before)) / count) }
+    return {
+      calls: count,
+      cpuMicros: Math.round((1_000 * ((await cpuMs()) - before)) / count),
+      perSecond: Math.round((1_000 * count) / Math.max(...valuesOf(loops, 'ms'))),
+    }
   }
   async function takeTurn(name, service, length) {
     const run = (callers, ms) => measure(name, service, callers, ms)
     await warmUp(service, run, scale)
     for (let round = 0; round < length; round++) {
       for (const [load, callers] of Object.entries(LOADS))
-        results[name][load].push((await run(callers, scale * ROUND_MS)).cpuMicros)
+        results[name][load].push(await run(callers, scale * ROUND_MS))
     }
   }
   return withServices(options, PROCESSES, async (services) => {
-    for (const name of Object.keys(stores)) await services[name].stabilise()
+    for (const name of Object.keys(STORES)) await services[name].stabilise()
     for (const [turn, length] of turnsOf(rounds).entries()) {
       for (const [name, service] of inTurn(Object.entries(services), turn))
         await takeTurn(name, service, length)
@@ -53,18 +73,19 @@ export function measureWrites(stores, peers, { rounds, scale }) {
 }
 
 export function describeWrites(results) {
-  const labels = Object.entries(labelsOf('redlock')).filter(([name]) => name in results)
-  const cellsOf = (name) => {
-    return Object.keys(LOADS).flatMap((load) => [
-      formatRuns(results[name][load]),
-      name === 'memory' ? '–' : formatRatio(results[name][load], results.memory[load]),
-    ])
+  const columnsOf = ([load, callers]) => {
+    const own = valuesOf(results.memory[load], 'cpuMicros')
+    const cellsOf = (name) => {
+      const costs = name === 'memory' ? own : valuesOf(results[name][load], 'cpuMicros')
+      const rates = valuesOf(results[name][load], 'perSecond')
+      return [formatQuartiles(costs), formatRatioQuartiles(own, costs), formatQuartiles(rates)]
+    }
+    return { head: [`${callers} callers: CPU (µs)`, 'First row ÷ this row', 'Writes/s'], cellsOf }
   }
-  return table('CPU time per write', [
-    [
-      'System',
-      ...Object.values(LOADS).flatMap((count) => [`${count} callers (µs)`, '÷ first row']),
-    ],
-    ...labels.map(([name, label]) => [label].concat(cellsOf(name))),
+  const groups = Object.entries(LOADS).map(columnsOf)
+  const rowOf = ([name, label]) => [label, ...groups.flatMap(({ cellsOf }) => cellsOf(name))]
+  return table('Writes from three processes, as medians with quartiles', [
+    ['System', ...groups.flatMap(({ head }) => head)],
+    ...Object.entries(LABELS).map(rowOf),
   ])
 }

@@ -4,17 +4,25 @@ import { median, percentile, sleep } from '../report.js'
 import { WORKERS, newJobs } from './fleet.js'
 import { arrivalTimes } from './skewed-load.js'
 
-/** Runs `count` empty jobs for each process. */
+/** Every system records that a job has finished only after its handler has returned. */
+const RECORDING_MS = 100
+
+/** Submits a backlog of `count` empty jobs from each process, and then lets the jobs finish. */
 export async function runEmptyJobs(fleet, { round, count, serverCpuSeconds = () => 0 }) {
   const cpuSeconds = async () => (await fleet.total('cpuSeconds')) + (await serverCpuSeconds())
   const jobs = WORKERS * count
   const goal = (await fleet.total('completed')) + jobs
   const [cpuBefore, startMs] = [await cpuSeconds(), now()]
+  await fleet.callAll('hold')
   await fleet.callAll('submitEmpty', { round, count })
+  await fleet.callAll('release')
   while ((await fleet.total('completed')) < goal) {
     if (now() - startMs > 60_000) throw new Error('the empty jobs did not complete in a minute')
-    await sleep(10)
+    await sleep(20)
   }
+  await sleep(RECORDING_MS)
+  const repeated = (await fleet.total('completed')) - goal
+  if (repeated > 0) throw new Error(`${repeated} of ${jobs} empty jobs have run twice`)
   return { perCpuSecond: jobs / ((await cpuSeconds()) - cpuBefore) }
 }
 

@@ -14,15 +14,17 @@ const report = (kind, fields) => {
   return send({ operations: [{ kind, pid: process.pid, atMs: now(), ...fields }] })
 }
 
-let system, release
+let system
 let [completed, clockOffsetMs] = [0, 0]
-const released = new Promise((resolve) => (release = resolve))
+let released = Promise.withResolvers()
+let isHolding = false
 
-/** A job lasts for `ms`, or until the command `release` if it is held. Other jobs are empty. */
+/** A job lasts for `ms`, or until the command `release` if it is held. Other jobs are empty, and wait only after the command `hold`. */
 async function work({ id, ms, isHeld, submittedAtMs }, signal) {
+  if (isHolding) await released.promise
   if (ms === undefined && !isHeld) return id
   void report('run', { id, submittedAtMs })
-  await (isHeld ? released : sleep(ms, undefined, { signal }))
+  await (isHeld ? released.promise : sleep(ms, undefined, { signal }))
   return id
 }
 
@@ -32,13 +34,13 @@ const CALLBACK_FAULTS = {
   crash: () => process.kill(process.pid, 'SIGKILL'),
 }
 
-async function openGyre({ name, port, concurrency, seeds, timeoutMs }) {
+/** With `keys`, the jobs go to a queue with that many keys. Otherwise, each job is an entity with a task. */
+async function openGyre({ name, port, concurrency, seeds, timeoutMs, keys }) {
   // gyre deletes a finished job when its receipt expires, so `ageJobs` must advance gyre's clock.
   const readClock = Date.now
   Date.now = () => readClock() + clockOffsetMs
-  const { joinCluster, Entity, EntityTask, entities, memoryStore, redisStore } = await loadBuild(
-    process.argv[2],
-  )
+  const { joinCluster, Entity, EntityTask, entities, queue, memoryStore, redisStore } =
+    await loadBuild(process.argv[2])
   const run = ({ signal }, job) => work(job, signal)
   class Job extends Entity {
     state = { ends: [] }
@@ -60,7 +62,6 @@ async function openGyre({ name, port, concurrency, seeds, timeoutMs }) {
     }
   }
   const client = port && new (await import('ioredis')).Redis({ host: '127.0.0.1', port })
-  const evaluate = (script, keys, args) => client.eval(script, keys.length, ...keys, ...args)
   const cluster = await joinCluster({
     cluster: name,
     bind: '127.0.0.1:0',
@@ -70,11 +71,14 @@ async function openGyre({ name, port, concurrency, seeds, timeoutMs }) {
   cluster.on('fault', ({ code, message }) => report('fault', { error: `${code}: ${message}` }))
   cluster.on('member', ({ state }) => state === 'faulty' && report('detection'))
   cluster.on('processEnded', () => report('detection'))
-  const store = client ? redisStore({ evaluate }) : memoryStore()
-  const jobs = entities(cluster, name, Job, { store, maxTasks: concurrency, timeoutMs })
+  const store = client ? redisStore({ client }) : memoryStore()
+  const options = { store, maxTasks: concurrency, timeoutMs }
+  const handle = async (job) => (await work(job), completed++)
+  const jobs = keys ? queue(cluster, name, handle, options) : entities(cluster, name, Job, options)
+  let added = 0
   return {
     endpoint: cluster.self.endpoint,
-    submit: (job) => jobs.get(job.id).start(job),
+    submit: (job) => (keys ? jobs.get(`k${added++ % keys}`).add(job) : jobs.get(job.id).start(job)),
     endsOf: (id) => jobs.get(id).ends(),
     owns: (id) => jobs.ring.owns(id),
     close: () => cluster.leave(),
@@ -97,7 +101,13 @@ async function openBullMq({ name, port, concurrency, bullmq, replicas = 0, ...op
   const { Queue, Worker } = await import('bullmq')
   const { connection = { host: '127.0.0.1', port } } = options
   const queue = new Queue(name, { connection })
-  const worker = new Worker(name, ({ data }) => work(data), { connection, concurrency, ...bullmq })
+  // One script finishes a job and takes the next, so this `WAIT` confirms both, as gyre does before a job starts.
+  async function confirmAndWork({ data }) {
+    await (await worker.getBackend().client).wait(replicas, 0)
+    return work(data)
+  }
+  const handle = replicas > 0 ? confirmAndWork : ({ data }) => work(data)
+  const worker = new Worker(name, handle, { connection, concurrency, ...bullmq })
   worker.on('completed', () => completed++)
   worker.on('error', ({ message }) => report('fault', { error: message }))
   await Promise.all([queue.waitUntilReady(), worker.waitUntilReady()])
@@ -143,7 +153,14 @@ const COMMANDS = {
 
   ageJobs: () => (clockOffsetMs += HOUR_MS),
   countRows: () => system.countRows(),
-  release: () => release(),
+  hold() {
+    released = Promise.withResolvers()
+    isHolding = true
+  },
+  release() {
+    isHolding = false
+    released.resolve()
+  },
   completed: () => completed,
   cpuSeconds,
   endsOf: (ids) => Promise.all(ids.map(system.endsOf)),
