@@ -102,10 +102,11 @@ export class TakeoverQuorum {
 
   /**
    * Cancels the takeover from any owner that has come back, so that a new quorum is required if
-   * that owner fails again.
+   * that owner fails again. The outage may have been this member's own, so it fetches that owner's claims.
    */
   membersChanged(): void {
-    for (const id of this.view.participants) this.takeovers.delete(id)
+    for (const id of this.view.participants)
+      if (this.takeovers.delete(id) && this.guard?.hasOnlyObjects) this.claimSync.requestDigest(id)
   }
 
   /** Records a reply. Returns whether a takeover has become allowed. */
