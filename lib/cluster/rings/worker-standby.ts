@@ -3,7 +3,7 @@ import { isLiveMember } from '../members/member.js'
 import type { MemberRoster } from '../members/member-roster.js'
 import { partOf } from './options/rule-negotiation.js'
 
-/** What the application does with the slots that its member owns. */
+/** The ways in which the application uses the slots that its member owns. */
 export type SlotUsage = 'none' | 'other' | 'workers'
 
 /**
@@ -19,7 +19,7 @@ export type SlotUsage = 'none' | 'other' | 'workers'
  */
 export type WorkerState = 'opening' | 'unused' | 'idle' | 'workers' | 'missing' | 'awaited' | 'set'
 
-/** What the decision needs from this member's ring. */
+/** The parts of this member's ring that the decision needs. */
 interface RingWithWorkers {
   readonly name: string
   readonly keyLists: readonly { readonly isSet: boolean }[]

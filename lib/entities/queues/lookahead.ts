@@ -1,7 +1,7 @@
 import { TransientMap } from '../../base/transient-map.js'
 import type { EntityLog, EntityLogEntry } from '../logs/entity-log.js'
 
-/** What is read ahead for one key, and the number of such keys. They bound the memory to a few megabytes. */
+/** The limits of the read-ahead for one key, and of the number of such keys. They bound the memory to a few megabytes. */
 const [BATCH, MAX_KEYS] = [{ from: 0, limit: 64, maxBytes: 4_096 }, 512]
 /** The entries of a key that has not advanced for this long give way to those of another key. */
 const IDLE_MS = 10_000

@@ -18,7 +18,7 @@ export const LONG_ATTEMPT_MS = 600_000
 const REFUSED = 0
 
 export const IDS_REPORTS = ['unchanged', 'renewed', 'unrenewed', 'refused'] as const
-/** What has become of the ids of an attempt that has failed. */
+/** The state of the ids of an attempt that has failed. */
 export type IdsReport = (typeof IDS_REPORTS)[number]
 
 type Changes = Pick<StoredTask, 'idsAt' | 'runningAt'>

@@ -35,7 +35,7 @@ export type Identity = Pick<Call, 'caller' | 'seq' | 'rootFloor' | 'flags' | 'fi
 
 export type Send = (origin: CallOrigin) => Promise<unknown>
 
-/** What is known about a nested call before the turn has its identity. */
+/** The facts that are known about a nested call before the turn has its identity. */
 interface NestedOrigin extends Pick<CallOrigin, 'step' | 'startedAt'> {
   /** Names the call in the record of the turn. */
   readonly id: string
@@ -45,7 +45,7 @@ interface NestedOrigin extends Pick<CallOrigin, 'step' | 'startedAt'> {
   inheritedTtlMs?: number
 }
 
-/** What the nested calls need from their `Turn`. */
+/** The parts of a `Turn` that its nested calls need. */
 interface CallingTurn {
   readonly call: Call
   readonly endsAt: number
@@ -67,7 +67,7 @@ interface CallingTurn {
   endIfDone(): void
 }
 
-/** What the nested calls need from the lane in which their turn runs. */
+/** The parts of a turn's lane that the nested calls need. */
 export interface NestingOwner {
   /**
    * Resolves once the state on which the turn is based is committed and known to be current. With
