@@ -256,7 +256,8 @@ t.test('a member recovers from Redis outages', { skip: noRedis }, async (t) => {
     await sleep(TROUBLE_MS)
     servers[0] = await startRedis(ports[0])
   }
-  await outlast(t, members, 'a restart', restart)
+  // The server keeps its data in the first outage, so each member finds its own expired leases.
+  await outlast(t, members, 'a restart', () => servers[0].restart(TROUBLE_MS + LEASE_MS))
   await outlast(t, members, 'two restarts', () => restart().then(restart))
   await outlast(t, members, 'silent connections', () => endpoint.silence())
   await outlast(t, members, 'a hanging server', async () => {

@@ -2,6 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process'
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import './children.js'
 import { until } from './until.js'
 
@@ -18,8 +19,8 @@ export interface RedisServer {
   readonly path: string
   /** Suspends the server to simulate a frozen host, or resumes it if `hangs` is false. */
   hang(hangs: boolean): void
-  /** Kills the server as in a crash, and starts it again with the files that it had written. */
-  restart(): Promise<void>
+  /** Kills the server as in a crash, and starts it after `downMs` with the files that it had written. */
+  restart(downMs?: number): Promise<void>
   stop(): Promise<void>
 }
 
@@ -62,9 +63,10 @@ export async function startRedis(port = 0, more: readonly string[] = []): Promis
   return {
     path,
     hang: (hangs) => void server.kill(hangs ? 'SIGSTOP' : 'SIGCONT'),
-    async restart() {
+    async restart(downMs = 0) {
       await end('SIGKILL')
       rmSync(path)
+      await sleep(downMs)
       await start()
     },
     async stop() {
