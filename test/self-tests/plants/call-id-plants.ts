@@ -1,4 +1,6 @@
-import { CallSearch, EntityLane, NestedCalls } from '../../../lib/entities/testing.js'
+import { EntityLane } from '../../../lib/entities/host/entity-lane.js'
+import { CallSearch } from '../../../lib/entities/logs/call-search.js'
+import { NestedCalls } from '../../../lib/entities/turns/nested-calls.js'
 import { overwrite, type Plant, replace } from './plant.js'
 
 const finds = ['entities-call-ids']

@@ -1,14 +1,9 @@
 import { OwnershipProtocolRunner } from '../../../lib/cluster/index.js'
-import {
-  QuorumMemberSet,
-  OwnershipProtocol,
-  VoterConfig,
-} from '../../../lib/rings/ownership/testing.js'
-import {
-  PingInitiator,
-  SyncResponder,
-  SyncInitiator,
-} from '../../../lib/membership/conversations/testing.js'
+import { PingInitiator } from '../../../lib/membership/conversations/ping.js'
+import { SyncInitiator, SyncResponder } from '../../../lib/membership/conversations/sync.js'
+import { OwnershipProtocol } from '../../../lib/rings/ownership/ownership-protocol.js'
+import { QuorumMemberSet } from '../../../lib/rings/ownership/quorum-member-set.js'
+import { VoterConfig } from '../../../lib/rings/ownership/voters/voter-config.js'
 import type { Plan } from '../../../sim/plans/plan.js'
 import { DEFAULT_RING } from '../../../sim/plans/ring-plan.js'
 import { replace, type Plant } from './plant.js'

@@ -1,10 +1,8 @@
-import {
-  EntityHost,
-  EntityLane,
-  MessageWorker,
-  Turn,
-  WakeScheduler,
-} from '../../../lib/entities/testing.js'
+import { EntityHost } from '../../../lib/entities/host/entity-host.js'
+import { EntityLane } from '../../../lib/entities/host/entity-lane.js'
+import { Turn } from '../../../lib/entities/turns/turn.js'
+import { MessageWorker } from '../../../lib/entities/work/message-worker.js'
+import { WakeScheduler } from '../../../lib/entities/work/wake-scheduler.js'
 import { type Plant, replace } from './plant.js'
 
 /** A worker's edit has no result. If it did not wait, the worker would loop while no time passes. */

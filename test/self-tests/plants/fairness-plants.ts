@@ -1,12 +1,10 @@
 import { GyreError } from '../../../lib/base/error.js'
-import {
-  FunctionWorker,
-  RunMonitor,
-  RunnerHealth,
-  RunnerSearch,
-  TaskGroups,
-  TaskWorker,
-} from '../../../lib/entities/testing.js'
+import { FunctionWorker } from '../../../lib/entities/tasks/owner/function-worker.js'
+import { RunMonitor } from '../../../lib/entities/tasks/owner/run-monitor.js'
+import { RunnerSearch } from '../../../lib/entities/tasks/owner/runner-search.js'
+import { TaskGroups } from '../../../lib/entities/tasks/owner/task-groups.js'
+import { TaskWorker } from '../../../lib/entities/tasks/owner/task-worker.js'
+import { RunnerHealth } from '../../../lib/entities/tasks/runner/runner-health.js'
 import { type Plant, replace } from './plant.js'
 
 const finds = ['entities-fairness']

@@ -1,5 +1,6 @@
 import { CrashLimit } from '../../../lib/base/load/crash-limit.js'
-import { SocketVerifier, TableHealth } from '../../../lib/entities/testing.js'
+import { SocketVerifier } from '../../../lib/entities/sockets/socket-verifier.js'
+import { TableHealth } from '../../../lib/entities/stores/memory/table-health.js'
 import { type Plant, replace } from './plant.js'
 
 /** One bug for each rule that lets entities survive the short absence of a member. */

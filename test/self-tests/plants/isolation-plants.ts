@@ -1,12 +1,10 @@
 import { CrashLimit } from '../../../lib/base/load/crash-limit.js'
-import {
-  EntityHost,
-  MessageWorker,
-  RetryLoop,
-  Turn,
-  WakeScheduler,
-  type WorkSupervisor,
-} from '../../../lib/entities/testing.js'
+import { RetryLoop } from '../../../lib/entities/calls/retry-loop.js'
+import { EntityHost } from '../../../lib/entities/host/entity-host.js'
+import type { WorkSupervisor } from '../../../lib/entities/host/work-supervisor.js'
+import { Turn } from '../../../lib/entities/turns/turn.js'
+import { MessageWorker } from '../../../lib/entities/work/message-worker.js'
+import { WakeScheduler } from '../../../lib/entities/work/wake-scheduler.js'
 import { type Plant, replace } from './plant.js'
 
 const finds = ['entities-isolation']

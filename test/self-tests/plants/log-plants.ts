@@ -1,4 +1,7 @@
-import { EntityLane, LogTurn, MemoryTable, PageStore } from '../../../lib/entities/testing.js'
+import { EntityLane } from '../../../lib/entities/host/entity-lane.js'
+import { LogTurn } from '../../../lib/entities/logs/log-turn.js'
+import { PageStore } from '../../../lib/entities/logs/page-store.js'
+import { MemoryTable } from '../../../lib/entities/stores/memory/memory-table.js'
 import { overwrite, type Plant, replace } from './plant.js'
 
 /** Lets an operation on a page report success, and runs it half a second later. */

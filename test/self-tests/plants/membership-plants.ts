@@ -1,12 +1,10 @@
 import * as core from '../../../lib/membership/core/index.js'
-import {
-  DeadlineHeap,
-  PacketHandler,
-  Membership,
-  LocalMemberRecord,
-  SuspicionTracker,
-  SwimNode,
-} from '../../../lib/membership/core/testing.js'
+import { LocalMemberRecord } from '../../../lib/membership/core/membership/local-member-record.js'
+import { Membership } from '../../../lib/membership/core/membership/membership.js'
+import { PacketHandler } from '../../../lib/membership/core/packet-handler.js'
+import { SuspicionTracker } from '../../../lib/membership/core/suspicion/suspicion-tracker.js'
+import { SwimNode } from '../../../lib/membership/core/swim-node.js'
+import { DeadlineHeap } from '../../../lib/membership/core/time/deadline-heap.js'
 import type { Plan } from '../../../sim/plans/plan.js'
 import { replace, type Plant } from './plant.js'
 

@@ -1,4 +1,4 @@
-import { RunningTurn } from '../../../lib/entities/testing.js'
+import { RunningTurn } from '../../../lib/entities/host/running-turn.js'
 import { type Plant, replace } from './plant.js'
 
 /** Bugs through which a repeated turn forgets the nested changes of its interrupted attempt. */

@@ -1,4 +1,4 @@
-import { RingMembers } from '../../../lib/rings/ownership/testing.js'
+import { RingMembers } from '../../../lib/rings/ownership/ring-members.js'
 import { AVAILABLE, CALM } from './ring-plans.js'
 import { replace, type Plant } from './plant.js'
 

@@ -1,14 +1,12 @@
+import { GossipScheduler } from '../../../lib/membership/core/gossip/gossip-scheduler.js'
+import { RumourQueue } from '../../../lib/membership/core/gossip/rumour-queue.js'
 import * as core from '../../../lib/membership/core/index.js'
-import {
-  FailureDetector,
-  GossipScheduler,
-  LiveMembers,
-  ProbeRelay,
-  Reconnector,
-  PacketHandler,
-  RumourQueue,
-  PacketSender,
-} from '../../../lib/membership/core/testing.js'
+import { PacketHandler } from '../../../lib/membership/core/packet-handler.js'
+import { FailureDetector } from '../../../lib/membership/core/probing/failure-detector.js'
+import { PacketSender } from '../../../lib/membership/core/probing/packet-sender.js'
+import { ProbeRelay } from '../../../lib/membership/core/probing/probe-relay.js'
+import { Reconnector } from '../../../lib/membership/core/sync/reconnector.js'
+import { LiveMembers } from '../../../lib/membership/core/view/live-members.js'
 import { replace, type Plant } from './plant.js'
 
 // Injected bugs in probing, gossip and partition healing.

@@ -1,9 +1,7 @@
-import {
-  EntityHost,
-  type EntityRecord,
-  HostAdmission,
-  TableHealth,
-} from '../../../lib/entities/testing.js'
+import { EntityHost } from '../../../lib/entities/host/entity-host.js'
+import type { EntityRecord } from '../../../lib/entities/records/entity-record.js'
+import { HostAdmission } from '../../../lib/entities/stores/admission/host-admission.js'
+import { TableHealth } from '../../../lib/entities/stores/memory/table-health.js'
 import { type Plant, replace } from './plant.js'
 
 const finds = ['entities-procedures']

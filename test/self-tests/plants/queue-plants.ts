@@ -1,4 +1,5 @@
-import { EntityLane, Lookahead } from '../../../lib/entities/testing.js'
+import { EntityLane } from '../../../lib/entities/host/entity-lane.js'
+import { Lookahead } from '../../../lib/entities/queues/lookahead.js'
 import { type Plant, replace } from './plant.js'
 
 const finds = ['entities-queues']

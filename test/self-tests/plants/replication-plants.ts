@@ -1,13 +1,11 @@
-import {
-  Follower,
-  FollowerLink,
-  Lineage,
-  Primary,
-  QuorumRule,
-  Replica,
-  ViewAgreement,
-  ViewPlanner,
-} from '../../../lib/entities/stores/replication/testing.js'
+import { FollowerLink } from '../../../lib/entities/stores/replication/follower-link.js'
+import { Follower } from '../../../lib/entities/stores/replication/follower.js'
+import { Lineage } from '../../../lib/entities/stores/replication/lineage.js'
+import { Primary } from '../../../lib/entities/stores/replication/primary.js'
+import { QuorumRule } from '../../../lib/entities/stores/replication/quorum-rule.js'
+import { Replica } from '../../../lib/entities/stores/replication/replica.js'
+import { ViewAgreement } from '../../../lib/entities/stores/replication/view-agreement.js'
+import { ViewPlanner } from '../../../lib/entities/stores/replication/view-planner.js'
 import { boundsOf, type ReplicationBounds } from './replication-bounds.js'
 import { type Instance, type Method, type Plant, replace } from './plant.js'
 

@@ -1,17 +1,15 @@
-import {
-  PlacementReconciler,
-  LeaseGrantTable,
-  VoterConfig,
-  ClaimTable,
-  SlotHolder,
-  ClaimSync,
-  OwnershipProtocol,
-  RingMembers,
-  LeaseQuorum,
-  OwnershipTermGenerator,
-  HandoffSender,
-} from '../../../lib/rings/ownership/testing.js'
+import { ClaimSync } from '../../../lib/rings/ownership/claims/claim-sync.js'
+import { HandoffSender } from '../../../lib/rings/ownership/handoff/handoff-sender.js'
+import { SlotHolder } from '../../../lib/rings/ownership/handoff/slot-holder.js'
 import { NO_TERM } from '../../../lib/rings/ownership/index.js'
+import { LeaseGrantTable } from '../../../lib/rings/ownership/leases/lease-grant-table.js'
+import { LeaseQuorum } from '../../../lib/rings/ownership/leases/lease-quorum.js'
+import { ClaimTable } from '../../../lib/rings/ownership/model/claim-table.js'
+import { OwnershipTermGenerator } from '../../../lib/rings/ownership/model/term.js'
+import { OwnershipProtocol } from '../../../lib/rings/ownership/ownership-protocol.js'
+import { RingMembers } from '../../../lib/rings/ownership/ring-members.js'
+import { PlacementReconciler } from '../../../lib/rings/ownership/takeover/placement-reconciler.js'
+import { VoterConfig } from '../../../lib/rings/ownership/voters/voter-config.js'
 import { DEFAULT_RING } from '../../../sim/plans/ring-plan.js'
 import { overwrite, replace, type Plant } from './plant.js'
 import {

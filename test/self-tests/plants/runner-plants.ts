@@ -1,9 +1,7 @@
-import {
-  FunctionWorker,
-  RunMonitor,
-  RunService,
-  type WorkEdit,
-} from '../../../lib/entities/testing.js'
+import { FunctionWorker } from '../../../lib/entities/tasks/owner/function-worker.js'
+import { RunMonitor } from '../../../lib/entities/tasks/owner/run-monitor.js'
+import { RunService } from '../../../lib/entities/tasks/owner/run-service.js'
+import type { WorkEdit } from '../../../lib/entities/work/work-host.js'
 import { type Plant, replace } from './plant.js'
 
 const finds = ['entities-runners']

@@ -1,19 +1,17 @@
-import {
-  CallbackWorker,
-  FunctionWorker,
-  SocketRegistry,
-  TaskBacklog,
-  TaskDispatcher,
-  EntityHost,
-  type EntityRecord,
-  OutputLog,
-  FunctionGuard,
-  TaskWorker,
-  TurnTasks,
-  type Work,
-  WorkSupervisor,
-  Worker,
-} from '../../../lib/entities/testing.js'
+import { EntityHost } from '../../../lib/entities/host/entity-host.js'
+import { WorkSupervisor } from '../../../lib/entities/host/work-supervisor.js'
+import type { EntityRecord } from '../../../lib/entities/records/entity-record.js'
+import { SocketRegistry } from '../../../lib/entities/sockets/socket-registry.js'
+import { TurnTasks } from '../../../lib/entities/tasks/declaration/turn-tasks.js'
+import { OutputLog } from '../../../lib/entities/tasks/output/output-log.js'
+import { CallbackWorker } from '../../../lib/entities/tasks/owner/callback-worker.js'
+import { FunctionWorker } from '../../../lib/entities/tasks/owner/function-worker.js'
+import { TaskBacklog } from '../../../lib/entities/tasks/owner/task-backlog.js'
+import { TaskDispatcher } from '../../../lib/entities/tasks/owner/task-dispatcher.js'
+import { TaskWorker } from '../../../lib/entities/tasks/owner/task-worker.js'
+import { FunctionGuard } from '../../../lib/entities/tasks/runner/function-guard.js'
+import type { Work } from '../../../lib/entities/work/work-host.js'
+import { Worker } from '../../../lib/entities/work/worker.js'
 import { type Plant, replace } from './plant.js'
 
 const finds = ['entities-database']

@@ -1,4 +1,7 @@
-import { OutputFeed, SocketOutput, SocketRegistry, Watcher } from '../../../lib/entities/testing.js'
+import { SocketOutput } from '../../../lib/entities/sockets/socket-output.js'
+import { SocketRegistry } from '../../../lib/entities/sockets/socket-registry.js'
+import { OutputFeed } from '../../../lib/entities/tasks/output/output-feed.js'
+import { Watcher } from '../../../lib/entities/watchers/watcher.js'
 import { type Plant, replace } from './plant.js'
 
 const finds = ['entities-watchers']

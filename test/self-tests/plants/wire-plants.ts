@@ -1,4 +1,5 @@
-import { PacketSender, SwimNode } from '../../../lib/membership/core/testing.js'
+import { PacketSender } from '../../../lib/membership/core/probing/packet-sender.js'
+import { SwimNode } from '../../../lib/membership/core/swim-node.js'
 import { replace, type Plant } from './plant.js'
 
 // Injected bugs in sending and receiving datagrams.

@@ -2,7 +2,7 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import t from 'tap'
 import type { Connection } from '../../../../lib/membership/conversations/index.js'
-import { SyncResponder, SyncInitiator } from '../../../../lib/membership/conversations/testing.js'
+import { SyncInitiator, SyncResponder } from '../../../../lib/membership/conversations/sync.js'
 import * as core from '../../../../lib/membership/core/index.js'
 import { accuser, alive, claim, dead, endpointOfName, Rig } from '../rig.js'
 
