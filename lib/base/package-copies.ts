@@ -25,8 +25,7 @@ export function attached<T>(owner: object, name: string, create: () => T): T {
     const problem = `gyre ${VERSION} cannot use an object of gyre ${version}`
     throw badOption(`${problem}, which this program has loaded too; install only one version`)
   }
-  if (!values.has(name)) values.set(name, create())
-  return values.get(name) as T
+  return values.getOrInsertComputed(name, create) as T
 }
 
 /** Marks an object, and all objects that inherit from it, as usable only by this copy of gyre. */

@@ -124,11 +124,9 @@ export async function replaceFile(path: string, text: string): Promise<void> {
  * timeout.
  */
 export async function withWriteTimeout<T>(ms: number, writing: Promise<T>): Promise<T> {
-  let timer: NodeJS.Timeout | undefined
-  const late = new Promise<never>((_resolve, reject) => {
-    const code = `timed out after ${ms} ms`
-    timer = realSetTimeout(() => reject(Object.assign(new Error(code), { code })), ms)
-  })
+  const { promise: late, reject } = Promise.withResolvers<never>()
+  const code = `timed out after ${ms} ms`
+  const timer = realSetTimeout(() => reject(Object.assign(new Error(code), { code })), ms)
   try {
     return await Promise.race([writing, late])
   } finally {

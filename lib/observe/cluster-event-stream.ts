@@ -87,11 +87,7 @@ export class ClusterEventStream {
    * that opens many streams cannot evict other clients.
    */
   private evictReader(): void {
-    const byAddress = new Map<string | undefined, ServerResponse[]>()
-    for (const reader of this.readers) {
-      const address = reader.socket?.remoteAddress
-      byAddress.set(address, [...(byAddress.get(address) ?? []), reader])
-    }
+    const byAddress = Map.groupBy(this.readers, (reader) => reader.socket?.remoteAddress)
     const [[oldest]] = [...byAddress.values()].toSorted((a, b) => b.length - a.length)
     oldest.end()
     this.remove(oldest)

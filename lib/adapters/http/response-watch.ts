@@ -178,8 +178,7 @@ export class ResponseWatch {
       path.close()
     }
     for (const [origin, isActive] of hasReceived) {
-      const path = paths.get(origin) ?? new PathMonitor(origin)
-      paths.set(origin, path)
+      const path = paths.getOrInsertComputed(origin, () => new PathMonitor(origin))
       if (!path.check(isActive)) this.abortStreams(origin)
     }
   }

@@ -80,10 +80,8 @@ export async function agree(
     return [member, await ask(member, HASH)]
   }
   for await (const [member, hash] of gatherReplies(live, first, MAX_CONCURRENCY, () => {})) {
-    const group = hash === undefined ? [] : (byHash.get(hash) ?? [])
-    group.push(member)
     if (hash === undefined) silent.push(member.id)
-    else byHash.set(hash, group)
+    else byHash.getOrInsert(hash, []).push(member)
   }
   const groups = [...byHash.values()].toSorted((one, other) => other.length - one.length)
   const views = groups.map(async (members, place): Promise<ClusterView> => {

@@ -112,10 +112,8 @@ export class AddressChooser {
   /** Waits between two attempts, and throws as soon as the join is aborted. */
   private async pause(ms: number): Promise<void> {
     const { signal } = this.settings
-    let stopListening: (() => void) | undefined
-    const aborted = new Promise<void>(
-      (resolve) => (stopListening = signal && onAbort(signal, resolve)),
-    )
+    const { promise: aborted, resolve } = Promise.withResolvers<void>()
+    const stopListening = signal && onAbort(signal, resolve)
     await waitAtMost(this.runtime, ms, aborted)
     stopListening?.()
     signal?.throwIfAborted()

@@ -207,8 +207,7 @@ export class ClusterJoiner {
     const { runtime } = this.deps
     const refusals = new Map<Endpoint, Error>()
     let isIn = false
-    let enter!: () => void
-    const entered = new Promise<void>((resolve) => (enter = resolve))
+    const { promise: entered, resolve: enter } = Promise.withResolvers<void>()
     const ranking = new SeedRanking(seeds)
     const attempt = async (seed: Endpoint): Promise<void> => {
       const policy: SyncPolicy = {

@@ -42,12 +42,7 @@ interface Opening {
 }
 
 function newOpening(id: string): Opening {
-  let succeed!: (open: RpcChannel) => void
-  let fail!: (error: unknown) => void
-  const channel = new Promise<RpcChannel>((resolve, reject) => {
-    succeed = resolve
-    fail = reject
-  })
+  const { promise: channel, resolve: succeed, reject: fail } = Promise.withResolvers<RpcChannel>()
   let isDecided = false
   let winner: RpcChannel | undefined
   const win = (open: RpcChannel): void => {

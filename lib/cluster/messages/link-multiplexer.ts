@@ -65,10 +65,8 @@ export class LinkMultiplexer implements LinkCarrier {
 
   /** Whether a link of this side expects frames or has frames to write. */
   get isBusy(): boolean {
-    for (const link of this.links.values()) {
-      if (link.isOpener && (link.isAwaiting || link.queuedBytes > 0)) return true
-    }
-    return false
+    const links = this.links.values()
+    return links.some((link) => link.isOpener && (link.isAwaiting || link.queuedBytes > 0))
   }
 
   open(link: Link): void {

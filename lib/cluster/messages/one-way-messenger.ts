@@ -186,9 +186,8 @@ export class OneWayMessenger {
 
   private noteLoss(to: string, count: number, cause: unknown): void {
     if (this.isStopped) return
-    const loss = this.losses.get(to) ?? { count: 0, cause }
+    const loss = this.losses.getOrInsert(to, { count: 0, cause })
     loss.count += count
-    this.losses.set(to, loss)
     this.deps.counters.callsFailed += count
     this.reportTimer.schedule(REPORT_DELAY_MS)
   }

@@ -32,8 +32,7 @@ export class HeldResults {
   }
 
   static of(memory: MemoryAccount): HeldResults {
-    if (!ledgers.has(memory)) ledgers.set(memory, new HeldResults(memory))
-    return ledgers.get(memory) as HeldResults
+    return ledgers.getOrInsertComputed(memory, () => new HeldResults(memory))
   }
 
   /** Returns whether a member's calls must not start, because its results fill the memory. */

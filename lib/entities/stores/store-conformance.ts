@@ -92,11 +92,9 @@ async function checkRule(
     await rule({ table: await openType(''), adapt, openType, openOnNewMember })
     for (const table of tables.splice(0)) await table.close?.()
   }
-  let timer: NodeJS.Timeout | undefined
-  const expired = new Promise<never>((_, reject) => {
-    const message = `the test did not finish within ${timeoutMs} ms (timeoutMs); check that every method of the store settles its promise`
-    timer = setTimeout(() => reject(new GyreError('DEADLINE', message)), timeoutMs)
-  })
+  const { promise: expired, reject } = Promise.withResolvers<never>()
+  const message = `the test did not finish within ${timeoutMs} ms (timeoutMs); check that every method of the store settles its promise`
+  const timer = setTimeout(() => reject(new GyreError('DEADLINE', message)), timeoutMs)
   try {
     await Promise.race([check(), expired])
   } finally {

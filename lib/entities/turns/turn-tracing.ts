@@ -59,10 +59,9 @@ export class TurnTracing {
     const kind = call.flags & FLAG.message ? 'send' : 'request'
     let isAdmitted = false
     const handle = async (): Promise<void> => {
-      let release!: (outcome: Outcome) => void
       // The job of an alarm or a callback succeeds once the failure of its turn has been committed.
       let ofTurn: Outcome | undefined
-      const released = new Promise<Outcome>((resolve) => (release = resolve))
+      const { promise: released, resolve: release } = Promise.withResolvers<Outcome>()
       const commit = async (): Promise<void> => failIfRetried(await released)
       const settle: Attempt['settle'] = (outcome, ...rest) => {
         attempt.settle(outcome, ...rest)

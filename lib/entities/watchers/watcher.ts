@@ -33,8 +33,7 @@ export class Watcher {
   readonly opened: Promise<void>
   private readonly deps: WatcherDeps
   private readonly control = new AbortController()
-  private resolve!: () => void
-  private reject!: (error: unknown) => void
+  private readonly opening = Promise.withResolvers<void>()
   private stream: Stream | undefined
   /** Ends the current attempt to connect. It is undefined while the watcher is connected. */
   private settle: ((outcome: Outcome) => void) | undefined
@@ -43,10 +42,7 @@ export class Watcher {
   constructor(deps: WatcherDeps) {
     this.deps = deps
     this.buffer = new WatcherBuffer(deps.maxBytes)
-    this.opened = new Promise((resolve, reject) => {
-      this.resolve = resolve
-      this.reject = reject
-    })
+    this.opened = this.opening.promise
   }
 
   /** Connects to the current owner, and replaces any earlier connection. */
@@ -140,7 +136,7 @@ export class Watcher {
     const { resetMessage } = this.deps
     if (this.hasConnected && resetMessage !== undefined) this.add(resetMessage)
     this.hasConnected = true
-    this.resolve()
+    this.opening.resolve()
     return ''
   }
 
@@ -202,7 +198,7 @@ export class Watcher {
     this.stream?.close(error === undefined ? CLOSE_CODE.normal : CLOSE_CODE.abnormal)
     this.settle?.('')
     this.buffer.end(error)
-    if (!this.hasConnected) this.reject(error)
+    if (!this.hasConnected) this.opening.reject(error)
     this.deps.ended()
   }
 

@@ -66,14 +66,11 @@ export class InboundConnectionLimiter {
    * the connection that has been silent the longest.
    */
   private pickVictim(): TcpStream {
-    const counts = new Map<string, number>()
-    for (const address of this.streams.values()) {
-      counts.set(address, (counts.get(address) ?? 0) + 1)
-    }
-    const most = Math.max(...counts.values())
+    const byAddress = Map.groupBy(this.streams.values(), (address) => address)
+    const most = Math.max(...byAddress.values().map(({ length }) => length))
     const ranked = [...this.streams].map(([stream, address]) => {
       const need = stream.inUse ? 3 : Math.min(stream.receivedCount, 2)
-      return { stream, rank: 2 * need + (counts.get(address) === most ? 0 : 1) }
+      return { stream, rank: 2 * need + (byAddress.get(address)?.length === most ? 0 : 1) }
     })
     const [pickVictim] = ranked.toSorted((one, other) => {
       return one.rank - other.rank || one.stream.lastReceivedAt - other.stream.lastReceivedAt

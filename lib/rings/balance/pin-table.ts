@@ -71,10 +71,9 @@ export class PinTable {
 
   store(page: PinPage): void {
     const { member, balanceId, index, version, pins } = page
-    const pages = this.pages.get(member) ?? []
+    const pages = this.pages.getOrInsert(member, [])
     const bucket = ((hash32String(member, 0) >>> 0) + index) % BUCKETS
     pages[index] = { member, balanceId, index, version, pins, bucket, hash: hashOf(page) }
-    this.pages.set(member, pages)
     this.resolve()
   }
 

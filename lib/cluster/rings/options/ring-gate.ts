@@ -53,10 +53,8 @@ const indexes = new WeakMap<readonly RingPart[], ReadonlyMap<string, RingPart>>(
 
 function find(parts: readonly RingPart[] | undefined, name: string): RingPart | undefined {
   if (parts === undefined) return undefined
-  let index = indexes.get(parts)
-  if (index === undefined)
-    indexes.set(parts, (index = new Map(parts.map((one) => [one.name, one]))))
-  return index.get(name)
+  const index = () => new Map(parts.map((one) => [one.name, one]))
+  return indexes.getOrInsertComputed(parts, index).get(name)
 }
 
 /** Returns the other live members that take part in a ring or are on standby. */

@@ -65,12 +65,11 @@ export interface EffectiveRules {
 const indexed = new WeakMap<readonly RingPart[], ReadonlyMap<string, ReadPart>>()
 
 export function partOf({ rings }: Member, name: string): ReadPart | undefined {
-  let byName = indexed.get(rings)
-  if (byName === undefined) {
-    byName = new Map(rings.map((part) => [part.name, readPart(part)]))
-    indexed.set(rings, byName)
-  }
-  return byName.get(name)
+  return indexed.getOrInsertComputed(rings, readParts).get(name)
+}
+
+function readParts(rings: Member['rings']): Map<string, ReadPart> {
+  return new Map(rings.map((part) => [part.name, readPart(part)]))
 }
 
 function readPart(part: RingPart): ReadPart {

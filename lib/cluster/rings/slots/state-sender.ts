@@ -105,11 +105,10 @@ export class StateSender {
    * unreachable for `drainMs`.
    */
   async reserve(transfer: OutgoingStateTransfer): Promise<void> {
-    const queue = this.reserving.get(transfer.to) ?? {
+    const queue = this.reserving.getOrInsertComputed(transfer.to, () => ({
       turns: new Semaphore(MAX_RESERVATIONS_IN_FLIGHT),
       users: 0,
-    }
-    this.reserving.set(transfer.to, queue)
+    }))
     queue.users++
     transfer.number = ++this.transfers
     const startedAt = this.deps.runtime.now()

@@ -299,8 +299,7 @@ export class TableHealth {
     const known = new Map<Assignment | undefined, string | undefined>()
     const reasons = slots.map((slot) => {
       const assignment = view?.slots[slot]
-      if (!known.has(assignment)) known.set(assignment, this.obstacle(assignment))
-      return known.get(assignment)
+      return known.getOrInsertComputed(assignment, () => this.obstacle(assignment))
     })
     return reasons.filter((reason) => reason !== undefined)
   }

@@ -80,8 +80,7 @@ export function encodeChanges(view: View, base: View): object {
       assigned.includes(one) ? assigned.indexOf(one) : assigned.length + nameIndex(one)
     const edit: Edit = [holders.map(indexOf), learners.map(indexOf), emptiedIn, []]
     const key = JSON.stringify(edit)
-    if (!editsByKey.has(key)) editsByKey.set(key, edit)
-    const [, , , slots] = editsByKey.get(key) as Edit
+    const [, , , slots] = editsByKey.getOrInsert(key, edit)
     slots.push(slot)
   })
   const edits = [...editsByKey.values()]

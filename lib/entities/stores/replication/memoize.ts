@@ -3,9 +3,5 @@ export function memoize<Input, Output extends object>(
   compute: (input: Input) => Output,
 ): (input: Input) => Output {
   const outputs = new Map<Input, Output>()
-  return (input) => {
-    let output = outputs.get(input)
-    if (output === undefined) outputs.set(input, (output = compute(input)))
-    return output
-  }
+  return (input) => outputs.getOrInsertComputed(input, compute)
 }

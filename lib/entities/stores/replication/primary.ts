@@ -212,8 +212,6 @@ export class Primary {
   }
 
   private linkTo(name: string): FollowerLink {
-    const link = this.links.get(name) ?? new FollowerLink(name)
-    this.links.set(name, link)
-    return link
+    return this.links.getOrInsertComputed(name, () => new FollowerLink(name))
   }
 }

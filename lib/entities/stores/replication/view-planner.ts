@@ -153,9 +153,7 @@ export class ViewPlanner {
           inputs,
           detour,
         )
-        const key = JSON.stringify(next)
-        slots[slot] = distinct.get(key) ?? next
-        distinct.set(key, slots[slot])
+        slots[slot] = distinct.getOrInsert(JSON.stringify(next), next)
       }
       const { learners } = slots[slot]
       for (const name of learners) budget.take(name, slot)

@@ -217,10 +217,9 @@ export class ShareLedger {
         if (hasLeft && booking.last !== undefined)
           pacer.remember(Math.min(clock.now(), booking.last))
         if (hasLeft) continue
-        const known = rivals.get(share.limit) ?? { bookings: [], waiting: 0 }
+        const known = rivals.getOrInsert(share.limit, { bookings: [], waiting: 0 })
         known.bookings.push(booking)
         known.waiting += Number(awaited.has(share.limit))
-        rivals.set(share.limit, known)
       }
     }
     const awaited = awaitedLimits(demands)

@@ -96,8 +96,7 @@ export class ProbePairing {
   constructor(deps: ProbePairingDeps, periodMs: number) {
     this.deps = deps
     this.periodMs = periodMs
-    this.circles = circlesOf.get(deps.directory) ?? []
-    circlesOf.set(deps.directory, this.circles)
+    this.circles = circlesOf.getOrInsert(deps.directory, [])
   }
 
   /**
