@@ -8,7 +8,7 @@
 // The members run the real code, except that they share one copy of each entry's bytes. With
 // separate copies, 1,000 members would need 64 GB of memory.
 import { simulate } from 'gyre/sim'
-import { SharedStateReplica } from '../lib/state/index.js'
+import { SharedStateReplica } from '../lib/state/shared-state-replica.js'
 import { cpuSeconds, formatNumber, median, percentile, table } from './report.js'
 
 const ENTRIES = 16

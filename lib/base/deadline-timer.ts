@@ -4,7 +4,7 @@ export interface HasDeadline {
   readonly endsAt: number
 }
 
-interface Clock {
+export interface Clock {
   now(): number
   /** A clock that delays the callback can pass the time at which the deadlines are judged. */
   after(ms: number, callback: (judgedAt?: number) => void): () => void

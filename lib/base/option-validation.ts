@@ -1,4 +1,4 @@
-import { GyreError } from './error.js'
+import { GyreError, badOption } from './error.js'
 
 /**
  * The specification of a numeric option: its inclusive range, and whether it must be an integer.
@@ -30,6 +30,12 @@ export type OptionSpecs<Name extends string> = Readonly<
 export type ValueOf<Row> = Row extends { readonly choices: readonly (infer Value)[] }
   ? Value
   : number
+
+/** @throws GyreError `BAD_OPTION` */
+export function checkFunction(name: string, value: unknown): void {
+  if (typeof value === 'function') return
+  throw badOption(`${name}: expected a function, got ${typeof value}`)
+}
 
 /**
  * Validates options against their specifications and fills in the defaults. `context` is used as a
@@ -87,10 +93,7 @@ export function checkRingArgument(
   ring: { readonly peers: unknown } | undefined,
 ): void {
   if (ring?.peers !== undefined) return
-  throw new GyreError(
-    'BAD_OPTION',
-    `${caller}: expected a ring; pass the result of \`cluster.ring(name)\``,
-  )
+  throw badOption(`${caller}: expected a ring; pass the result of \`cluster.ring(name)\``)
 }
 
 /**

@@ -1,7 +1,4 @@
-interface Clock {
-  now(): number
-  after(ms: number, callback: () => void): () => void
-}
+import type { Clock } from './deadline-timer.js'
 
 const intervalsByClock = new WeakMap<Clock, Map<number, SharedInterval>>()
 

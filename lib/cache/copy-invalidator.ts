@@ -1,7 +1,7 @@
 import { Backoff } from '../base/backoff.js'
 import type { GyreError } from '../base/error.js'
 import { hash32String } from '../base/hash.js'
-import type { CacheClock } from './loading-cache.js'
+import type { RingClock } from '../index.js'
 
 /** Keys that share a bucket cause a needless request, but never a stale read. */
 const BUCKETS = 1_024
@@ -36,7 +36,7 @@ interface Member {
 
 /** The part of `RingPeers` that the invalidation uses. */
 interface Peers {
-  readonly clock: CacheClock & { soon(callback: () => void): void }
+  readonly clock: RingClock & { soon(callback: () => void): void }
   readonly self: Member
   readonly members: readonly Member[]
   live(id: string): Member | undefined

@@ -94,25 +94,10 @@ export interface RingCache<T> {
  */
 export function cacheOnRing<T>(ring: ClusterRing, options: CacheOptions<T>): RingCache<T> {
   checkRingArgument('cacheOnRing', ring)
-  checkOptionNames(
-    {
-      load: true,
-      loadTimeoutMs: true,
-      ttlMs: true,
-      copyMs: true,
-      max: true,
-      name: true,
-      codec: true,
-    },
-    options,
-  )
+  checkOptionNames({ load: true, ...LIMIT_SPECS, name: true, codec: true }, options)
   const { load, name = 'cache', codec = exactResults<T>(`the load of cache "${name}"`) } = options
-  const { loadTimeoutMs, ttlMs, copyMs, max } = resolveOptions(LIMIT_SPECS, {
-    loadTimeoutMs: options.loadTimeoutMs,
-    ttlMs: options.ttlMs,
-    copyMs: options.copyMs,
-    max: options.max,
-  }) as Record<Limit, number>
+  const limits = resolveOptions(LIMIT_SPECS, options) as Record<Limit, number>
+  const { loadTimeoutMs, ttlMs, copyMs, max } = limits
   const [get, drop] = [`${name}-get`, `${name}-drop`]
   // Timeouts and expiry use the ring's clock, so that simulations can control them.
   const timeout: LoadTimeout = {

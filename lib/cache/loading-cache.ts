@@ -1,12 +1,7 @@
 import { LRU } from 'tiny-lru'
 import type { GyreError } from '../base/error.js'
 import type { MemoryAccount, Reclaimable } from '../base/load/memory-account.js'
-
-/** The part of a ring's clock that the cache uses. */
-export interface CacheClock {
-  now(): number
-  after(ms: number, callback: () => void): () => void
-}
+import type { RingClock } from '../index.js'
 
 /** The memory of an entry beside its key and its value. */
 const ENTRY_BYTES = 200
@@ -61,14 +56,14 @@ interface Load {
 export class LoadingCache implements Reclaimable {
   bytes = 0
   private readonly memory: MemoryAccount
-  private readonly clock: CacheClock
+  private readonly clock: RingClock
   private readonly timeout: LoadTimeout | undefined
   private readonly ttlMs: number
   private readonly holdsCopies: boolean
   private readonly entry: LRU<CacheEntry>
   private readonly loads = new Map<string, Load>()
 
-  constructor(clock: CacheClock, options: LoadingOptions) {
+  constructor(clock: RingClock, options: LoadingOptions) {
     const { max, ttlMs, timeout, memory, holdsCopies = false } = options
     this.holdsCopies = holdsCopies
     this.memory = memory

@@ -8,21 +8,14 @@ import {
   gatherReplies,
   readStatus,
 } from '../cluster/index.js'
+import { CONNECTION_FLAGS } from './admin/admin-client.js'
 import { MemberClient } from './admin/member-client.js'
 
-/** Flags shared by the commands that query a member on its cluster port or its admin server. */
-export const MEMBER_FLAGS = {
-  member: { type: 'string' },
-  at: { type: 'string' },
-  'key-file': { type: 'string' },
-  cluster: { type: 'string' },
-  'token-file': { type: 'string' },
-} as const
-
-export const JSON_FLAGS: typeof MEMBER_FLAGS & { readonly json: { readonly type: 'boolean' } } = {
-  ...MEMBER_FLAGS,
-  json: { type: 'boolean' },
-}
+export const JSON_FLAGS: typeof CONNECTION_FLAGS & { readonly json: { readonly type: 'boolean' } } =
+  {
+    ...CONNECTION_FLAGS,
+    json: { type: 'boolean' },
+  }
 
 /** Maximum number of members that are queried concurrently. */
 const MAX_CONCURRENT_REQUESTS = 32

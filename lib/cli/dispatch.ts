@@ -1,7 +1,7 @@
-import { createRequire } from 'node:module'
 import { didYouMean } from '../base/option-validation.js'
 import { printable } from '../base/printable.js'
 import { GyreError } from '../base/error.js'
+import { VERSION } from '../base/version.js'
 import { EXIT_USAGE, UsageError, type Terminal } from '../terminal/index.js'
 import { agent, AGENT_HELP } from './agent.js'
 import { type Commands, completion, COMPLETION_HELP } from './completion.js'
@@ -96,7 +96,7 @@ export const COMMANDS: Commands = {
   ...Object.fromEntries(verbs),
   completion: withHelp(COMPLETION_HELP, (args, terminal) => completion(COMMANDS, args, terminal)),
   help: withHelp(HELP_HELP, showHelp),
-  version: withHelp('gyre version — print the version of gyre', printText(version())),
+  version: withHelp('gyre version — print the version of gyre', printText(VERSION)),
 }
 
 /**
@@ -105,8 +105,8 @@ export const COMMANDS: Commands = {
 const HIDDEN: Commands = {
   '--help': printText(HELP),
   '-h': printText(HELP),
-  '--version': printText(version()),
-  '-v': printText(version()),
+  '--version': printText(VERSION),
+  '-v': printText(VERSION),
   'demo-member': async (args, terminal) => {
     const { demoMember } = await import('./demo/member-process.js')
     return demoMember(args, terminal)
@@ -169,8 +169,4 @@ function printText(text: string): Command {
     terminal.out(text)
     return 0
   }
-}
-
-function version(): string {
-  return (createRequire(import.meta.url)('gyre/package.json') as { version: string }).version
 }

@@ -5,7 +5,7 @@ import { type Terminal, rejectPositionals, parse, formatDuration } from '../term
 import type { Explanation, MemberEvent } from '../index.js'
 import { outsideOptions } from './flags/key-files.js'
 import { connectToMember } from './admin/member-client.js'
-import { ADDRESS_HELP, TOKEN_HELP } from './admin/admin-client.js'
+import { MEMBER_HELP } from './admin/admin-client.js'
 import { encodeSegment } from './admin/admin-commands.js'
 
 export const EXPLAIN_HELP: string = `gyre explain [ID] — explain a member's state (alive, suspect, faulty or left)
@@ -13,11 +13,7 @@ export const EXPLAIN_HELP: string = `gyre explain [ID] — explain a member's st
 Prints recent probes and suspicions for member ID, as recorded by the queried member.
 
   ID                    Id of the member to explain (default: the queried member).
-${ADDRESS_HELP}
-  --key-file FILE       File with the cluster's encryption keys, one per line. Required to query a
-                        member of an encrypted cluster on its cluster port.
-  --cluster NAME        Name of the cluster (default: gyre).
-${TOKEN_HELP}
+${MEMBER_HELP}
   --json                Print the explanation as one JSON object.
 
 The exit code is 1 if the member is unknown.`

@@ -13,7 +13,7 @@ import {
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join, resolve } from 'node:path'
-import { GyreError } from '../base/error.js'
+import { GyreError, badOption } from '../base/error.js'
 import { newKey } from '../network/encryption/index.js'
 import { parse, UsageError, type Terminal } from '../terminal/index.js'
 import { writeSecret } from './flags/key-files.js'
@@ -94,10 +94,7 @@ export async function init(
   }
   try {
     if (existsSync(folder) && readdirSync(folder).length > 0) {
-      throw new GyreError(
-        'BAD_OPTION',
-        `folder "${positionals[0]}" is not empty; choose a new or empty folder`,
-      )
+      throw badOption(`folder "${positionals[0]}" is not empty; choose a new or empty folder`)
     }
     copyTemplate(template, folder, name, gyre)
   } catch (cause) {
@@ -193,10 +190,7 @@ function pack(gyre: string, files: readonly string[], into: string): void {
     })
     if (status === 0) return
     const why = error?.message ?? String(stderr)
-    throw new GyreError(
-      'BAD_OPTION',
-      `cannot bundle gyre with the service because 'npm pack' failed: ${why}`,
-    )
+    throw badOption(`cannot bundle gyre with the service because 'npm pack' failed: ${why}`)
   } finally {
     rmSync(staging, { recursive: true, force: true })
   }

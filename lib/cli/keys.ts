@@ -3,8 +3,8 @@ import { type ClusterStatus, type KeyDeed, askKeyChange } from '../cluster/index
 import { parseKey } from '../network/encryption/index.js'
 import { type Terminal, UsageError, rejectPositionals, parse, table } from '../terminal/index.js'
 import { connectToMember } from './admin/member-client.js'
-import { ADDRESS_HELP, TOKEN_HELP } from './admin/admin-client.js'
-import { MEMBER_FLAGS, type ClusterStatuses, fetchStatuses } from './cluster-status.js'
+import { ADDRESS_HELP, CONNECTION_FLAGS, TOKEN_HELP } from './admin/admin-client.js'
+import { type ClusterStatuses, fetchStatuses } from './cluster-status.js'
 import { outsideOptions, readSecrets, checkKey } from './flags/key-files.js'
 
 export const KEYS_HELP: string = `gyre keys — list or rotate the encryption keys of a running cluster
@@ -28,7 +28,7 @@ ${TOKEN_HELP}
 After a change, update the members' key files so that the key in use is on the first line.`
 
 const FLAGS = {
-  ...MEMBER_FLAGS,
+  ...CONNECTION_FLAGS,
   'new-key-file': { type: 'string' },
   force: { type: 'boolean' },
   json: { type: 'boolean' },

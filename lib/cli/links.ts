@@ -4,16 +4,12 @@ import { type Terminal, parseFlags, table } from '../terminal/index.js'
 import { JSON_FLAGS, fetchStatuses } from './cluster-status.js'
 import { outsideOptions } from './flags/key-files.js'
 import { connectToMember } from './admin/member-client.js'
-import { ADDRESS_HELP, TOKEN_HELP } from './admin/admin-client.js'
+import { MEMBER_HELP } from './admin/admin-client.js'
 import { summaryOf, problemLines } from './status-summary.js'
 
 export const LINKS_HELP: string = `gyre links — show which members can reach each other, and by which path
 
-${ADDRESS_HELP}
-  --key-file FILE       File with the cluster's encryption keys, one per line. Required to query a
-                        member of an encrypted cluster on its cluster port.
-  --cluster NAME        Name of the cluster (default: gyre).
-${TOKEN_HELP}
+${MEMBER_HELP}
   --json                Print one JSON object per queried member.
 
 Each cell shows how the member in that row reaches the member in that column:

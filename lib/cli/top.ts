@@ -1,10 +1,10 @@
 import { printable } from '../base/printable.js'
 import type { ClusterStatus } from '../cluster/index.js'
 import { type Terminal, parseFlags, formatDuration, wrapText } from '../terminal/index.js'
-import { MEMBER_FLAGS, fetchStatus, fetchStatuses } from './cluster-status.js'
+import { fetchStatus, fetchStatuses } from './cluster-status.js'
 import { outsideOptions } from './flags/key-files.js'
 import { connectToMember } from './admin/member-client.js'
-import { ADDRESS_HELP, TOKEN_HELP } from './admin/admin-client.js'
+import { CONNECTION_FLAGS, MEMBER_HELP } from './admin/admin-client.js'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { errorMessage } from '../base/error.js'
 import { type StatusSummary, summaryOf, problemLines } from './status-summary.js'
@@ -12,11 +12,7 @@ import { renderStatus } from './status-view.js'
 
 export const TOP_HELP: string = `gyre top — show the cluster's status, refreshed every second
 
-${ADDRESS_HELP}
-  --key-file FILE       File with the cluster's encryption keys, one per line. Required to query a
-                        member of an encrypted cluster on its cluster port.
-  --cluster NAME        Name of the cluster (default: gyre).
-${TOKEN_HELP}
+${MEMBER_HELP}
 
 Keyboard shortcuts:
 
@@ -48,7 +44,7 @@ const STEPS: Readonly<Record<string, number>> = {
 
 /** Runs `gyre top` and resolves with the exit code. */
 export async function top(args: readonly string[], terminal: Terminal): Promise<number> {
-  const values = parseFlags(args, MEMBER_FLAGS)
+  const values = parseFlags(args, CONNECTION_FLAGS)
   const member = connectToMember(values, RESPONSE_TIMEOUT_MS)
   const options = outsideOptions(values, terminal)
   const over = new AbortController()

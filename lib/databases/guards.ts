@@ -1,4 +1,4 @@
-import { GyreError } from '../base/error.js'
+import { GyreError, badOption } from '../base/error.js'
 import { checkOptionNames } from '../base/option-validation.js'
 
 /** A fencing token has 63 bits, which is at most 19 decimal digits. */
@@ -12,10 +12,7 @@ function checkToken(token: string): void {
   const good = typeof token === 'string' && /^[0-9]{1,19}$/.test(token)
   if (good && BigInt(token) < 2n ** 63n) return
   const got = typeof token === 'string' ? JSON.stringify(token) : typeof token
-  throw new GyreError(
-    'BAD_OPTION',
-    `token: expected a fencing token (a decimal string below 2^63), got ${got}`,
-  )
+  throw badOption(`token: expected a fencing token (a decimal string below 2^63), got ${got}`)
 }
 
 /** The `STALE_TOKEN` error, thrown when a resource has already seen a higher fencing token. */
@@ -182,10 +179,7 @@ export function sqlGuard(options: SqlGuardOptions = {}): SqlGuard {
   checkOptionNames({ table: true }, options)
   const { table = 'gyre_guards' } = options
   if (!/^([a-z_][a-z0-9_]*\.)?[a-z_][a-z0-9_]*$/i.test(table)) {
-    throw new GyreError(
-      'BAD_OPTION',
-      `table: expected an SQL table name, got ${JSON.stringify(table)}`,
-    )
+    throw badOption(`table: expected an SQL table name, got ${JSON.stringify(table)}`)
   }
   const enter = `insert into ${table} as guard (resource, token) values ($1, $2::bigint)
     on conflict (resource) do update set token = excluded.token
@@ -307,8 +301,7 @@ export function objectGuard(options: ObjectGuardOptions = {}): ObjectGuard {
 function etagOf(url: string, { headers }: Response): string {
   const etag = headers.get('etag')
   if (etag?.startsWith('"')) return etag
-  throw new GyreError(
-    'BAD_OPTION',
+  throw badOption(
     `cannot guard ${url} because the store did not return a strong ETag (got ${etag})`,
   )
 }

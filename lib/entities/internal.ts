@@ -1,8 +1,6 @@
 /** The names that other layers need, but that `gyre/entities` does not export. */
 // The simulator passes the stray errors of its processes to this function.
 export { containStrayError } from './turns/stray-errors.js'
-// The simulator runs the events of its sockets as turns.
-export { SocketTurns } from './sockets/socket-turns.js'
 // The `gyre` command works on many tasks through an admin server.
 export { type TaskEndpoint, changeTasks, listTasks } from './operations/task-selection.js'
 // The `gyre` command validates the records that it imports.
@@ -11,5 +9,5 @@ export { normalizeRecord } from './records/record-normalizer.js'
 export { testLateChanges } from './turns/late-changes.js'
 // A schedule is an entity whose task has the schedule's name, and whose failed runs are kept elsewhere.
 export { clockLeadMs, isTaskPaused } from './entity-type.js'
-export { TASK_NAME } from './tasks/declaration/entity-task.js'
+export { checkTaskName } from './tasks/declaration/entity-task.js'
 export { continueIds, idsAtOfEndedTask, keepFailedTask } from './tasks/declaration/failed-task.js'

@@ -1,6 +1,10 @@
 /** `gyre/objects` keeps one live object for each key, on the member that owns the key. */
-import { GyreError } from '../base/error.js'
-import { checkOptionNames, resolveOptions, checkRingArgument } from '../base/option-validation.js'
+import {
+  checkFunction,
+  checkOptionNames,
+  checkRingArgument,
+  resolveOptions,
+} from '../base/option-validation.js'
 import type { ClusterRing } from '../index.js'
 import { LossReporter } from './loss-reporter.js'
 import {
@@ -33,10 +37,8 @@ export function objectsOnRing<T>(
   checkRingArgument('objectsOnRing', ring)
   checkOptionNames(OBJECT_OPTION_NAMES, options)
   const { open, close } = options
-  for (const [name, hook] of Object.entries({ open, close })) {
-    if (typeof hook === 'function' || (name === 'close' && hook === undefined)) continue
-    throw new GyreError('BAD_OPTION', `${name}: expected a function, got ${typeof hook}`)
-  }
+  checkFunction('open', open)
+  if (close !== undefined) checkFunction('close', close)
   const { idleMs, max, timeoutMs } = resolveOptions(OBJECT_OPTION_SPECS, options)
   const losses = new LossReporter(ring)
   return new RingObjects({ ring, open, close, timeoutMs, losses }, idleMs, max)

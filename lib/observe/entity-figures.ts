@@ -1,4 +1,5 @@
 import { performance } from 'node:perf_hooks'
+import { singleFlight } from '../base/single-flight.js'
 import { runOperation } from '../entities/backups/index.js'
 import type { AdapterStatus, Cluster, GyreError } from '../index.js'
 
@@ -10,16 +11,13 @@ export class EntityFigures {
   private readonly cluster: Cluster
   private readonly plainRings = new Set<string>()
   private recheckAt = 0
-  private pending: Promise<object[]> | undefined
 
   constructor(cluster: Cluster) {
     this.cluster = cluster
   }
 
   /** Concurrent requests share their result. */
-  read(): Promise<object[]> {
-    return (this.pending ??= this.collect().finally(() => (this.pending = undefined)))
-  }
+  readonly read: () => Promise<object[]> = singleFlight(() => this.collect())
 
   private async collect(): Promise<object[]> {
     const all = this.candidates().map(async (type) => {

@@ -67,8 +67,7 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
     // Reject `file:` seeds. An error message could quote the file's contents, which would let the
     // caller see any file that this process can read.
     if (of.startsWith('file:'))
-      throw new GyreError(
-        'BAD_OPTION',
+      throw badOption(
         'seeds of the form file:PATH are not allowed in a join action; use another kind of seed, such as HOST:PORT',
       )
     return cluster.join(of)
@@ -84,17 +83,13 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
     return cluster.send(of, topicOf(query), body, { reliable: true })
   },
   broadcast: (cluster, { query, body }) => cluster.broadcast(topicOf(query), body),
-  async query(cluster, { query, body }) {
-    const answers: object[] = []
-    for await (const answer of cluster.query(topicOf(query), body)) {
+  query(cluster, { query, body }) {
+    return Array.fromAsync(cluster.query(topicOf(query), body), (answer) => {
       const { member, error } = answer
-      answers.push(
-        error === undefined
-          ? { member, ...bytesToJson(answer.body) }
-          : { member, error: error.message, code: (error as GyreError).code },
-      )
-    }
-    return answers
+      return error === undefined
+        ? { member, ...bytesToJson(answer.body) }
+        : { member, error: error.message, code: (error as GyreError).code }
+    })
   },
   set: (cluster, { of, body }) => cluster.state.set(of, body),
   delete(cluster, { of }) {

@@ -1,8 +1,9 @@
 import { performance } from 'node:perf_hooks'
 import { clearTimeout, setTimeout } from 'node:timers'
+import { singleFlight } from '../base/single-flight.js'
 import { ADMIN_ADDRESS_TOPIC } from '../base/status/admin-address.js'
 import { endpointOf, parseEndpoint, splitEndpoint } from '../base/endpoint.js'
-import { GyreError } from '../base/error.js'
+import { GyreError, badOption } from '../base/error.js'
 import { describeOwner } from '../base/status/key-owner.js'
 import type { Agreement, Cluster, ClusterRing, Endpoint, StatusAnswer } from '../index.js'
 import type { MembershipHistory } from './membership-history.js'
@@ -29,9 +30,6 @@ export class StatusEndpoints {
   /** The cached body of a successful `/healthz` response, and the time at which it expires. */
   private healthy = { text: 'ok', until: 0 }
   /** Cluster-wide queries that are in flight. Concurrent requests share their results. */
-  private pendingStatuses: Promise<object[]> | undefined
-  private pendingAgreement: Promise<Agreement> | undefined
-  private pendingPages: Promise<Readonly<Record<string, string>>> | undefined
 
   constructor(cluster: Cluster, changes: MembershipHistory, ready: ReadinessCheck) {
     this.cluster = cluster
@@ -80,10 +78,8 @@ export class StatusEndpoints {
   }
 
   private async readiness(): Promise<AdminResponse> {
-    let timer: NodeJS.Timeout | undefined
-    const late = new Promise<false>((resolve) => {
-      timer = setTimeout(resolve, READY_TIMEOUT_MS, false)
-    })
+    const { promise: late, resolve } = Promise.withResolvers<false>()
+    const timer = setTimeout(resolve, READY_TIMEOUT_MS, false)
     try {
       const isReady = await Promise.race([this.ready(), late])
       return isReady ? [200, 'ok'] : [503, 'the service is not ready']
@@ -95,23 +91,13 @@ export class StatusEndpoints {
   /**
    * Requests the status of every member. A member that does not respond is listed with an error.
    */
-  all(): Promise<object[]> {
-    return (this.pendingStatuses ??= this.fetchStatuses().finally(
-      () => (this.pendingStatuses = undefined),
-    ))
-  }
+  readonly all: () => Promise<object[]> = singleFlight(() => this.fetchStatuses())
 
   /** Checks whether all members have the same view of the membership. */
-  agreement(): Promise<Agreement> {
-    return (this.pendingAgreement ??= this.cluster
-      .agreement()
-      .finally(() => (this.pendingAgreement = undefined)))
-  }
+  readonly agreement: () => Promise<Agreement> = singleFlight(() => this.cluster.agreement())
 
   /** Finds the admin server URLs of other members, by member id. @throws GyreError `CLOSED` */
-  pages(): Promise<Readonly<Record<string, string>>> {
-    return (this.pendingPages ??= this.findPages().finally(() => (this.pendingPages = undefined)))
-  }
+  readonly pages: () => Promise<Record<string, string>> = singleFlight(() => this.findPages())
 
   private async findPages(): Promise<Readonly<Record<string, string>>> {
     const { cluster } = this
@@ -182,12 +168,10 @@ export class StatusEndpoints {
   }
 
   private async fetchStatuses(): Promise<object[]> {
-    const answers: object[] = []
     const toJson = ({ member, status, error }: StatusAnswer): object => {
       return status === undefined ? { member, error: error?.message } : { member, status }
     }
-    for await (const answer of this.cluster.statuses()) answers.push(toJson(answer))
-    return answers
+    return Array.fromAsync(this.cluster.statuses(), toJson)
   }
 
   private ring(name: string, what: string | undefined, query: URLSearchParams): AdminResponse {
@@ -261,8 +245,7 @@ interface PlanSummary {
  */
 function planOf(ring: ClusterRing, query: URLSearchParams): PlanSummary {
   if (query.size > MAX_PLAN_CHANGES) {
-    throw new GyreError(
-      'BAD_OPTION',
+    throw badOption(
       `expected at most ${MAX_PLAN_CHANGES} membership changes in one plan, got ${query.size}`,
     )
   }

@@ -1,3 +1,4 @@
+import { attempt } from '../base/attempt.js'
 import type { HeapGauge, MemoryAccount } from '../base/load/memory-account.js'
 
 const MIB = 2 ** 20
@@ -117,11 +118,8 @@ export class HeapMonitor implements HeapGauge {
   refresh(): void {
     if (this.now() < this.refreshAt) return
     this.refreshAt = this.now() + STALE_MS
-    try {
-      Buffer.allocUnsafeSlow(PRESSURE_BYTES)
-    } catch {
-      // A failed allocation has caused a collection too.
-    }
+    // A failed allocation causes a collection too.
+    attempt(() => Buffer.allocUnsafeSlow(PRESSURE_BYTES))
   }
 
   measure(account: MemoryAccount): void {
@@ -145,10 +143,7 @@ export class HeapMonitor implements HeapGauge {
     if (!isFilling || account.limitBytes === Infinity) return
     const { tolerate } = this
     this.tolerate = undefined
-    try {
-      tolerate?.()
-    } catch {
-      // A runtime without V8's flags does not have the check either.
-    }
+    // A runtime without V8's flags does not have the check either.
+    attempt(() => tolerate?.())
   }
 }

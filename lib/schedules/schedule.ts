@@ -7,7 +7,7 @@ import {
 } from '../base/option-validation.js'
 import { attached } from '../base/package-copies.js'
 import type { EntityStore } from '../entities/index.js'
-import { TASK_NAME } from '../entities/internal.js'
+import { checkTaskName } from '../entities/internal.js'
 import type { Cluster } from '../index.js'
 import { Scheduler } from './scheduler.js'
 import { checkTiming } from './timing.js'
@@ -72,10 +72,7 @@ export function schedule(
 ): void {
   if (typeof cluster?.ring !== 'function')
     throw badOption('schedule: expected the result of `await joinCluster()` first')
-  if (typeof name !== 'string' || !TASK_NAME.test(name)) {
-    const expected = 'a name of 1 to 64 letters, digits, dots, hyphens and underscores'
-    throw badOption(`schedule: expected ${expected}, got ${formatValue(name)}`)
-  }
+  checkTaskName('schedule', name)
   const context = `schedule "${name}"`
   if (typeof job !== 'function')
     throw badOption(`${context}: expected a function for the job, got ${formatValue(job)}`)

@@ -1,4 +1,3 @@
 /** Shared state: the key-value entries that each member publishes to all other members. */
 export type { Fact, Facts } from './facts.js'
-export { SharedStateReplica } from './shared-state-replica.js'
 export { MAX_STATE_BYTES, SharedStateStore, type StateChange } from './shared-state-store.js'

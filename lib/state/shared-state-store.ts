@@ -1,5 +1,5 @@
 import { badOption, GyreError } from '../base/error.js'
-import { utf8Length } from '../base/utf8.js'
+import { sameBytes, utf8Length } from '../base/utf8.js'
 import { factBytes, type Facts } from './facts.js'
 import { MAX_TOMBSTONES, SharedStateReplica } from './shared-state-replica.js'
 
@@ -62,7 +62,7 @@ export class SharedStateStore {
     if (!(value instanceof Uint8Array))
       throw badOption(`shared state entry "${key}": expected a Uint8Array`)
     const old = this.own.get(key)
-    if (old !== undefined && sameBytes(old, value)) return false
+    if (old !== undefined && sameBytes(old, value, 0, value.length)) return false
     const freed = old === undefined ? 0 : factBytes({ key, value: old })
     const bytes = this.own.bytes - freed + factBytes({ key, value })
     if (bytes > MAX_STATE_BYTES) {
@@ -152,7 +152,7 @@ export class SharedStateStore {
       .filter(({ key, value }) => {
         const old = before.get(key)
         if (old === undefined || value === undefined) return old !== value
-        return !sameBytes(old, value)
+        return !sameBytes(old, value, 0, value.length)
       })
   }
 
@@ -252,8 +252,4 @@ function checkKey(key: unknown): void {
   throw badOption(
     `state: expected a key of 1 to ${MAX_KEY_BYTES} bytes of UTF-8, got ${String(key)}`,
   )
-}
-
-function sameBytes(one: Uint8Array, other: Uint8Array): boolean {
-  return one.length === other.length && one.every((byte, i) => byte === other[i])
 }

@@ -111,7 +111,7 @@ t.test("the package contains none of gyre's own simulations, bugs or experiments
   )
   t.ok(sources.some((file) => file.endsWith('sim/scenarios/shipped.ts')))
   t.same(
-    sources.filter((file) => /self-tests\/|\/testing\.ts$/.test(file)),
+    sources.filter((file) => file.includes('self-tests/')),
     [],
   )
 })

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http'
-import { GyreError } from '../../base/error.js'
+import { badOption } from '../../base/error.js'
 import type { Body } from './headers.js'
 
 const NO_BYTES = Buffer.alloc(0)
@@ -209,8 +209,7 @@ export class ParsedRequestBody implements Body {
     if (type === FORM) return Buffer.from(new URLSearchParams(fieldsOf('', body)).toString())
     const message =
       'other middleware has already read the body; install httpOnRing before any body parser'
-    throw new GyreError(
-      'BAD_OPTION',
+    throw badOption(
       `cannot forward a request body of type "${type || 'unknown'}" because ${message}`,
     )
   }

@@ -1,4 +1,5 @@
 import { createHmac, timingSafeEqual } from 'node:crypto'
+import { keepNewest } from '../../base/keep-newest.js'
 
 const TIME_BYTES = 6
 const RECORD_BYTES = TIME_BYTES + 32
@@ -40,8 +41,7 @@ export class DuplicateKeyDetector {
     const previous = this.records.get(address)
     this.records.delete(address)
     this.records.set(address, Buffer.from(record))
-    const [oldest] = this.records.keys()
-    if (this.records.size > MAX_PEERS) this.records.delete(oldest)
+    keepNewest(this.records, MAX_PEERS)
     return previous
   }
 

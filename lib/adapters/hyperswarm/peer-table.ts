@@ -1,4 +1,5 @@
 import type { Endpoint } from '../../base/endpoint.js'
+import { keepNewest } from '../../base/keep-newest.js'
 import type { Hyperswarm } from './hyperswarm-package.js'
 import type { PeerConnection } from './peer-connection.js'
 import { addressOf } from './swarm-address.js'
@@ -78,8 +79,7 @@ export class PeerTable {
 
   private remember(address: Endpoint, key: Uint8Array, lostAt: number, pauseMs: number): void {
     this.absent.set(address, { key: Buffer.from(key), lostAt, nextDialAt: this.now() + pauseMs })
-    const [oldest] = this.absent.keys()
-    if (this.absent.size > MAX_ABSENT_PEERS) this.absent.delete(oldest)
+    keepNewest(this.absent, MAX_ABSENT_PEERS)
   }
 
   private dial(address: Endpoint): void {

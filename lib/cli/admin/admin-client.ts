@@ -11,7 +11,7 @@ import { START_ADMIN_SERVER, locateAdminServer } from './admin-locator.js'
  */
 const DEFAULT_ADMIN_URL = 'http://127.0.0.1:9700/'
 
-/** The flags that `connectToAdmin` reads. */
+/** The flags of the commands that query a member on its cluster port or its admin server. */
 export const CONNECTION_FLAGS = {
   member: { type: 'string' },
   at: { type: 'string' },
@@ -29,6 +29,12 @@ export const TOKEN_HELP = `\
   --token-file FILE     File with the admin token (default: the GYRE_TOKEN_FILE environment
                         variable). Required to query an admin server other than on loopback, which
                         receives the token only if --member starts with http:// or https://.`
+
+export const MEMBER_HELP: string = `${ADDRESS_HELP}
+  --key-file FILE       File with the cluster's encryption keys, one per line. Required to query a
+                        member of an encrypted cluster on its cluster port.
+  --cluster NAME        Name of the cluster (default: gyre).
+${TOKEN_HELP}`
 
 export const CONNECTION_HELP: string = `${ADDRESS_HELP}
   --key-file FILE       File with the cluster's encryption keys. Required only if --member is the

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
+import { parseJson } from '../../base/attempt.js'
 import { errorMessage } from '../../base/error.js'
 import { parseStrictJson } from '../../base/strict-json.js'
 import type { EntityDetails } from '../../entities/index.js'
@@ -69,7 +70,7 @@ function ambiguityOf(
 ): string | undefined {
   const { state, encodedState, version, ownerVersion } = stored
   // The text of many codecs is JSON too, and is then easily confused with the state.
-  const current = encodedState === undefined ? state : jsonOf(encodedState)
+  const current = encodedState === undefined ? state : parseJson(encodedState)
   if (value === null && current !== null) {
     return 'the file contains only null, which is what jq prints for a missing field'
   }
@@ -98,12 +99,4 @@ function isLike(value: unknown, stored: unknown): boolean {
 
 function has(value: unknown, name: string): boolean {
   return Object.hasOwn(Object(value), name)
-}
-
-function jsonOf(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
 }

@@ -1,3 +1,4 @@
+import { attempt } from '../../base/attempt.js'
 import { parseEndpoint, type Endpoint } from '../../base/endpoint.js'
 import { GyreError, OptionError } from '../../base/error.js'
 import { FlagError, UsageError } from '../../terminal/index.js'
@@ -57,11 +58,8 @@ export function messageWithFlag(error: GyreError): string {
  * the form that a URL requires. Any other text is returned unchanged.
  */
 export function withHost(place: string): string {
-  try {
-    return parseEndpoint(place)
-  } catch {
-    return place.replace(/^(localhost)?(?=:\d+\/?$)/i, '127.0.0.1')
-  }
+  const endpoint = attempt(() => parseEndpoint(place))
+  return endpoint ?? place.replace(/^(localhost)?(?=:\d+\/?$)/i, '127.0.0.1')
 }
 
 /**

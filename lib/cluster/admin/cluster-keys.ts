@@ -1,4 +1,4 @@
-import { GyreError } from '../../base/error.js'
+import { GyreError, badOption } from '../../base/error.js'
 import { parseKey, type Keyring } from '../../network/encryption/index.js'
 import type { KeyChange } from '../../membership/conversations/index.js'
 import { sleep, type Runtime, type EventNotifier } from '../../runtime/index.js'
@@ -122,8 +122,7 @@ export class ClusterKeys {
   async remove(key: string | Uint8Array, options: KeyOptions = {}): Promise<void> {
     const { active } = this.deps.keyring
     if (parseKey(key).id === active.id) {
-      throw new GyreError(
-        'BAD_OPTION',
+      throw badOption(
         `keys: cannot remove key ${active.id} because it is in use; switch to another key first`,
       )
     }

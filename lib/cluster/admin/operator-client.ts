@@ -21,7 +21,7 @@ import {
 } from '../../network/encryption/index.js'
 import { type Stream, type Transport, bindUdp } from '../../network/transport/index.js'
 import { CheckedTransport } from '../../network/transport/internal.js'
-import { systemRuntime } from '../../runtime/index.js'
+import { sleep, systemRuntime } from '../../runtime/index.js'
 import { decodeStream, encodeStream } from '../../wire/index.js'
 import { open } from '../driver/tcp-exchange-runner.js'
 import type { Reached } from '../connectivity/peer-dialer.js'
@@ -81,11 +81,7 @@ export function askExplanation(
     const message = await sendRequest(member, stream, { about: Buffer.from(about), status: false })
     const explanation = message && 'told' in message && decodeExplanation(message.told)
     if (explanation) return explanation
-    throw new GyreError(
-      'SEED_UNREACHED',
-      `${member} did not return a valid response to the explain request; check that it is a running gyre member`,
-      { endpoint: member },
-    )
+    throw invalidResponse(member, 'a valid response to the explain request')
   })
 }
 
@@ -103,11 +99,7 @@ export function askStatus(
     const message = await sendRequest(member, stream, { about: Buffer.from(of), status: true })
     const status = message && 'status' in message && readStatus(message.status.json, member)
     if (status) return status
-    throw new GyreError(
-      'SEED_UNREACHED',
-      `${member} did not return a status; check that it is a running gyre member`,
-      { endpoint: member },
-    )
+    throw invalidResponse(member, 'a status')
   })
 }
 
@@ -174,6 +166,11 @@ function withUserKey<T>(
     if (error.code === 'JOIN_REFUSED') return run(client)
     throw error
   })
+}
+
+function invalidResponse(member: Endpoint, expected: string): GyreError {
+  const message = `${member} did not return ${expected}; check that it is a running gyre member`
+  return new GyreError('SEED_UNREACHED', message, { endpoint: member })
 }
 
 /** How long to wait for a member to connect back to this client and report the result. */
@@ -278,9 +275,7 @@ export async function askPing(
     for (let tries = 0; tries < PING_ATTEMPTS; tries++) {
       const since = systemRuntime.now()
       transport.send(member, ping, ping.length)
-      const late = new Promise<'late'>((resolve) => {
-        systemRuntime.after(PING_TIMEOUT_MS, () => resolve('late'))
-      })
+      const late = sleep(systemRuntime, PING_TIMEOUT_MS).then(() => 'late')
       if ((await Promise.race([answered, late])) !== 'late') return systemRuntime.now() - since
     }
     return undefined

@@ -1,4 +1,5 @@
 import { badOption, errorMessage } from '../../base/error.js'
+import { checkFunction } from '../../base/option-validation.js'
 import type { HistogramView } from '../../membership/core/index.js'
 import type { EventNotifier } from '../../runtime/index.js'
 
@@ -191,9 +192,7 @@ function mergeLabelled(all: readonly LabelledFigures[]): LabelledFigures[] {
 }
 
 function register<T>(all: Set<() => T>, method: string, callback: () => T): () => void {
-  if (typeof callback !== 'function') {
-    throw badOption(`${method}: expected a function, got ${typeof callback}`)
-  }
+  checkFunction(method, callback)
   const own = (): T => callback()
   all.add(own)
   return () => void all.delete(own)

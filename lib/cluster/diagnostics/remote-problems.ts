@@ -1,3 +1,4 @@
+import { attempt } from '../../base/attempt.js'
 import { PROBLEMS_REPEAT_MS, PROBLEMS_TOPIC } from '../../base/status/problems-topic.js'
 import type { Runtime } from '../../runtime/index.js'
 import type { MemberRoster } from '../members/member-roster.js'
@@ -55,7 +56,7 @@ export class RemoteProblems {
 
   private receive(from: string, body: Uint8Array): void {
     const { id, roster, runtime } = this.deps
-    const report = parse(body)
+    const report = attempt(() => parse(body))
     if (from === id || report === undefined) return
     // Nobody may ever read the status, so stale entries are also deleted here.
     this.list()
@@ -67,11 +68,7 @@ export class RemoteProblems {
 }
 
 function parse(body: Uint8Array): Pick<Entry, 'name' | 'problems' | 'at'> | undefined {
-  try {
-    const { at, ...status } = JSON.parse(String(Buffer.from(body)))
-    if (!isAdapterStatus(status) || !Number.isFinite(at)) return undefined
-    return { name: status.name, problems: (status.problems ?? []).map(appendKeys), at }
-  } catch {
-    return undefined
-  }
+  const { at, ...status } = JSON.parse(String(Buffer.from(body)))
+  if (!isAdapterStatus(status) || !Number.isFinite(at)) return undefined
+  return { name: status.name, problems: (status.problems ?? []).map(appendKeys), at }
 }

@@ -1,3 +1,4 @@
+import { attempt } from '../../base/attempt.js'
 import { type Codec, decodeWith, exactJson } from '../messages/codec.js'
 import type { GossipDisseminator } from './gossip-disseminator.js'
 
@@ -137,10 +138,6 @@ export class SharedStateEntry<T> {
   }
 
   private read(bytes: Uint8Array): T | undefined {
-    try {
-      return decodeWith(this.codec, bytes, this.key)
-    } catch {
-      return undefined
-    }
+    return attempt(() => decodeWith(this.codec, bytes, this.key))
   }
 }

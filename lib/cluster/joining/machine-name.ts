@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
+import { attempt } from '../../base/attempt.js'
 import { MAX_STRING_BYTES } from '../members/traits.js'
 
 /** The name is part of the member's metadata, which has little room. */
@@ -25,9 +26,5 @@ function digestOf(text: string): string {
 }
 
 function bootId(): string | undefined {
-  try {
-    return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim() || undefined
-  } catch {
-    return undefined
-  }
+  return attempt(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim() || undefined)
 }

@@ -1,3 +1,4 @@
+import { keepNewest } from '../../base/keep-newest.js'
 import type { Survival } from '../../base/load/crash-limit.js'
 import { CoalescingTimer, type EventNotifier, type Runtime } from '../../runtime/index.js'
 import { type Member, isLiveMember } from './member.js'
@@ -98,7 +99,7 @@ export class ProcessTracker {
     const ending = this.endingOf([id, instance])
     if (ending !== undefined) return ending[0]
     if (this.wanted.size < MAX_ASKED) this.wanted.set(instance, id)
-    remember(this.missed, instance, id)
+    keepNewest(this.missed.set(instance, id), MAX_REMEMBERED)
     this.timer.schedule(this.delayMs)
     return 'unknown'
   }
@@ -143,7 +144,8 @@ export class ProcessTracker {
   /** Records that a member's host has closed a connection cleanly. */
   sawClose(id: string): void {
     const instance = this.deps.roster.get(id)?.instance
-    if (instance !== undefined) remember(this.closes, instance, this.deps.runtime.now())
+    if (instance !== undefined)
+      keepNewest(this.closes.set(instance, this.deps.runtime.now()), MAX_REMEMBERED)
   }
 
   /** Returns the instances of a member that `stateOf` has reported as unknown. */
@@ -235,7 +237,7 @@ export class ProcessTracker {
     const { ended } = this
     const { notifier } = this.deps
     if (ended.has(instance)) return
-    remember(ended, instance, ending)
+    keepNewest(ended.set(instance, ending), MAX_REMEMBERED)
     notifier.enqueue(() => notifier.emit('processEnded', id, instance, ending[0]))
   }
 
@@ -302,11 +304,6 @@ export class ProcessTracker {
     this.deps.messenger.counters.messagesMalformed++
     return []
   }
-}
-
-function remember<T>(processes: Map<string, T>, instance: string, value: T): void {
-  processes.set(instance, value)
-  if (processes.size > MAX_REMEMBERED) processes.delete(processes.keys().next().value as string)
 }
 
 function isProcess(item: unknown): item is Process {

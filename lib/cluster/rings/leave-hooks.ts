@@ -1,4 +1,5 @@
-import { GyreError, badOption } from '../../base/error.js'
+import { GyreError } from '../../base/error.js'
+import { checkFunction } from '../../base/option-validation.js'
 import { type EventNotifier, type Runtime, waitAtMost } from '../../runtime/index.js'
 
 /**
@@ -25,9 +26,7 @@ export class LeaveHooks {
   }
 
   add(hook: LeaveHook): () => void {
-    if (typeof hook !== 'function') {
-      throw badOption(`beforeLeave: expected a function, got ${typeof hook}`)
-    }
+    checkFunction('beforeLeave', hook)
     const own: LeaveHook = (context) => hook(context)
     this.hooks.add(own)
     return () => void this.hooks.delete(own)

@@ -1,3 +1,4 @@
+import { singleFlight } from '../../base/single-flight.js'
 import type { Member } from '../members/member.js'
 import type { RingPeers } from './ring-peers.js'
 
@@ -72,7 +73,6 @@ export class StoreWithdrawal {
   private readonly topic: string
   /** The numbers of consecutive successful probes, by this member and by its successors. */
   private readonly streaks = { own: new Streak(), successors: new Streak() }
-  private inFlight: Promise<boolean> | undefined
   /** The position among the successors at which the next round of requests starts. */
   private offset = 0
   private recoveryProbes = MIN_RECOVERY_PROBES
@@ -186,9 +186,7 @@ export class StoreWithdrawal {
   }
 
   /** Concurrent calls share one probe. */
-  private probe(): Promise<boolean> {
-    return (this.inFlight ??= this.deps.probe().finally(() => (this.inFlight = undefined)))
-  }
+  private readonly probe = singleFlight(() => this.deps.probe())
 
   /** Resolves with whether one of a few successors reaches the store. Never rejects. */
   private async probeOnSuccessors(): Promise<boolean> {

@@ -1,6 +1,7 @@
 import { clearTimeout, setImmediate, setTimeout } from 'node:timers'
 import { CoalescedJob } from '../../base/coalesced-job.js'
 import { GyreError } from '../../base/error.js'
+import { keepNewest } from '../../base/keep-newest.js'
 import { BatchLane, MAX_BATCH_REQUESTS, MAX_BATCH_SIZE, type Pending } from './batch-lane.js'
 import { BatchSizer } from './batch-sizer.js'
 
@@ -226,9 +227,7 @@ export class BatchQueue<Request, Result> {
     const { rejectedKinds } = this
     rejectedKinds.delete(key)
     rejectedKinds.set(key, this.kindOf(request))
-    if (rejectedKinds.size <= MAX_REJECTED_KEYS) return
-    const [oldest] = rejectedKinds.keys()
-    rejectedKinds.delete(oldest)
+    keepNewest(rejectedKinds, MAX_REJECTED_KEYS)
   }
 
   /** Stops counting a request towards its lane, and lets the next request for its key proceed. */

@@ -120,8 +120,7 @@ export class BatchedTable implements EntityTable {
 function encodeRow(row: EntityRow): EntityRow {
   const { etag, data, wakeAt = 0 } = row
   if (typeof etag !== 'string' || typeof data !== 'string' || !Number.isFinite(wakeAt)) {
-    throw new GyreError(
-      'BAD_OPTION',
+    throw badOption(
       `row: expected strings for etag and data and a finite wakeAt, got ${typeof etag}, ${typeof data} and ${formatValue(row.wakeAt)}`,
     )
   }

@@ -1,4 +1,5 @@
-import { errorMessage, GyreError } from '../../base/error.js'
+import { attempt } from '../../base/attempt.js'
+import { GyreError, badOption, errorMessage } from '../../base/error.js'
 
 /** An open database from `node:sqlite`, `better-sqlite3` or `bun:sqlite`. */
 export interface SqliteDatabase {
@@ -47,8 +48,7 @@ export function openFile(path: string): OwnedDatabase {
     | { readonly DatabaseSync: new (path: string) => OwnedDatabase }
     | undefined
   if (sqlite === undefined) {
-    throw new GyreError(
-      'BAD_OPTION',
+    throw badOption(
       `cannot open the SQLite file "${path}" because this runtime lacks node:sqlite; use Node.js 26 without --no-experimental-sqlite, or on Bun, import Database from bun:sqlite and call sqliteStore(new Database(file))`,
     )
   }
@@ -90,11 +90,8 @@ export function transact<T>(database: SqliteDatabase, mode: TransactionMode, wor
     database.exec('commit')
     return result
   } catch (error) {
-    try {
-      database.exec('rollback')
-    } catch {
-      // SQLite has already rolled back, as it can after a full disk or an I/O error.
-    }
+    // This fails if SQLite has already rolled back, as it can after a full disk or an I/O error.
+    attempt(() => database.exec('rollback'))
     throw error
   }
 }

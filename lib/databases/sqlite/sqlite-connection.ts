@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import { errorMessage, GyreError } from '../../base/error.js'
+import { GyreError, badOption, errorMessage } from '../../base/error.js'
 import { newerLayoutError } from '../batching/index.js'
 import { Checkpointer } from './checkpointer.js'
 import { DatabaseFiles } from './database-files.js'
@@ -114,8 +114,7 @@ export class SqliteConnection {
   private disableBlocking(): void {
     // The package `sqlite3` has the same methods, but passes its results to callbacks.
     if (Array.isArray(this.database.prepare('pragma busy_timeout = 0').all())) return
-    throw new GyreError(
-      'BAD_OPTION',
+    throw badOption(
       'database: expected a database from node:sqlite, better-sqlite3 or bun:sqlite, got one with an asynchronous interface',
     )
   }

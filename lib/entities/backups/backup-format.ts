@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { parseJson } from '../../base/attempt.js'
 import { GyreError, errorMessage } from '../../base/error.js'
 import { type JsonLine, readJsonLines } from './line-reader.js'
 import { type PageCheck, type SavedPage, isExtendedRecord } from './saved-pages.js'
@@ -225,9 +226,5 @@ function readHeader(
 /** Returns the fields of a line, or undefined if the line is not a JSON object. */
 function parseLine({ text, problem }: JsonLine): Fields | undefined {
   if (problem !== undefined || !text.trimStart().startsWith('{')) return undefined
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
+  return parseJson(text) as Fields | undefined
 }

@@ -1,4 +1,5 @@
 // docs/reference/entity-records.md specifies how a backup contains the pages of logs.
+import { parseJson } from '../../base/attempt.js'
 
 /** One page of a log. In a backup, the pages of an entity follow the entity's line. */
 export interface SavedPage {
@@ -41,9 +42,5 @@ export function namedPagesOf(data: string): NamedPages[] {
 }
 
 function membersOf(data: string): Readonly<Record<string, unknown>> {
-  try {
-    return data.startsWith('{"format":1,') ? {} : Object(JSON.parse(data))
-  } catch {
-    return {}
-  }
+  return data.startsWith('{"format":1,') ? {} : Object(parseJson(data))
 }

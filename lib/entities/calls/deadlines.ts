@@ -47,6 +47,16 @@ export class Deadlines {
     return true
   }
 
+  /** Rejects if `operation` has not settled by `endsAt`, or if these deadlines close first. */
+  limit<T>(operation: Promise<T>, endsAt: number, timeoutMs: number): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const expire = (): void => reject(new Error(`no response within ${timeoutMs} ms`))
+      const wait = { endsAt, position: 0, expire }
+      this.add(wait)
+      void operation.then(resolve, reject).finally(() => this.delete(wait))
+    })
+  }
+
   /** Expires every wait immediately, and stops the timer for good. */
   close(): void {
     this.timer.stop()

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
+import { attempt, propertyOf } from '../../base/attempt.js'
 import { GyreError, type GyreErrorCode, errorMessage } from '../../base/error.js'
 import { packStack, unpackStack } from '../../base/portable-stack.js'
 import { truncate } from '../../base/truncate.js'
@@ -28,11 +29,13 @@ export interface Failure {
 /** Describes any thrown value. This function never throws. */
 export function failureOf(thrown: unknown, causes: number = MAX_CAUSES): Failure {
   const text = (property: string): string | undefined => {
-    const value = read(thrown, property)
+    const value = propertyOf(thrown, property)
     return typeof value === 'string' ? truncate(value, MAX_TEXT_LENGTH) : undefined
   }
-  const [code, cause, stack] = [read(thrown, 'code'), read(thrown, 'cause'), read(thrown, 'stack')]
-  const isCausedByError = typeof read(cause, 'stack') === 'string'
+  const code = propertyOf(thrown, 'code')
+  const cause = propertyOf(thrown, 'cause')
+  const stack = propertyOf(thrown, 'stack')
+  const isCausedByError = typeof propertyOf(cause, 'stack') === 'string'
   const properties = propertiesOf(thrown, isCausedByError)
   return {
     name: text('name') ?? 'Error',
@@ -77,8 +80,8 @@ export function withNoEffect<T extends object>(error: T): T {
 
 /** Returns whether an error, a failure or one of their causes stems from the memory of a call id. */
 export function isRememberedError(error: unknown, causes: number = MAX_CAUSES): boolean {
-  if (read(read(error, 'properties') ?? error, 'isRemembered') === true) return true
-  const cause = read(error, 'cause')
+  if (propertyOf(propertyOf(error, 'properties') ?? error, 'isRemembered') === true) return true
+  const cause = propertyOf(error, 'cause')
   return cause !== undefined && causes > 0 && isRememberedError(cause, causes - 1)
 }
 
@@ -104,7 +107,7 @@ export async function rejectWithCallers(reason: unknown): Promise<never> {
   await Promise.resolve()
   await Promise.resolve()
   const callers = new Error().stack?.split('\n').filter((line) => line.includes(' at async '))
-  const stack = read(reason, 'stack')
+  const stack = propertyOf(reason, 'stack')
   if (typeof stack === 'string' && callers?.length) {
     Reflect.set(reason as Error, 'stack', [stack, ...callers].join('\n'))
   }
@@ -116,21 +119,13 @@ function describe(thrown: unknown): string {
   return (typeof thrown === 'object' ? toJson(thrown) : undefined) ?? errorMessage(thrown)
 }
 
-function read(value: unknown, property: string): unknown {
-  try {
-    return (value as Record<string, unknown>)[property]
-  } catch {
-    return undefined
-  }
-}
-
 /** Copies the properties that survive JSON unchanged, up to a total size. */
 function propertiesOf(thrown: unknown, isCausedByError: boolean): Failure['properties'] {
   const entries: [string, unknown][] = []
   let length = 0
   for (const name of namesOf(thrown)) {
     if (RESERVED_NAMES.includes(name) || (name === 'cause' && isCausedByError)) continue
-    const json = toJson(read(thrown, name))
+    const json = toJson(propertyOf(thrown, name))
     if (json === undefined || length + name.length + json.length > MAX_TEXT_LENGTH) continue
     length += name.length + json.length
     entries.push([name, JSON.parse(json)])
@@ -139,18 +134,12 @@ function propertiesOf(thrown: unknown, isCausedByError: boolean): Failure['prope
 }
 
 function namesOf(thrown: unknown): Iterable<string> {
-  try {
-    return typeof thrown === 'object' ? new Set([...Object.keys(thrown as object), 'cause']) : []
-  } catch {
-    return []
-  }
+  if (typeof thrown !== 'object') return []
+  return attempt(() => new Set([...Object.keys(thrown as object), 'cause'])) ?? []
 }
 
 function toJson(value: unknown): string | undefined {
-  try {
-    const json = JSON.stringify(value)
-    return json !== undefined && isDeepStrictEqual(value, JSON.parse(json)) ? json : undefined
-  } catch {
-    return undefined
-  }
+  const json = attempt(() => JSON.stringify(value))
+  if (json === undefined) return undefined
+  return attempt(() => isDeepStrictEqual(value, JSON.parse(json))) ? json : undefined
 }

@@ -1,3 +1,4 @@
+import { parseJson } from '../../base/attempt.js'
 import { GyreError } from '../../base/error.js'
 import { parseRecord } from '../records/record-parser.js'
 import { type Page, type StoredLog, isPage } from '../records/stored-logs.js'
@@ -59,12 +60,8 @@ export class PageStore {
   /** Resolves with undefined if the page is missing or damaged. */
   async load(key: string, id: string, number: number): Promise<Page | undefined> {
     const row = await this.loadRow(pageKey(key, id, number))
-    try {
-      const page: unknown = JSON.parse(row?.data ?? 'null')
-      return isPage(page) ? page : undefined
-    } catch {
-      return undefined
-    }
+    const page = parseJson(row?.data ?? 'null')
+    return isPage(page) ? page : undefined
   }
 
   /**

@@ -1,3 +1,4 @@
+import { singleFlight } from '../../base/single-flight.js'
 import type { ClusterRing } from '../../index.js'
 
 interface Responses<T> {
@@ -31,7 +32,6 @@ export function collector<T>(
     const responded = new Set(members.map(({ member }) => member))
     return { members, silent: ids.filter((id) => !responded.has(id)) }
   }
-  let pending: Promise<Responses<T>> | undefined
   ring.once('closed', peers.handle(topic, respond))
-  return () => (pending ??= collect().finally(() => (pending = undefined)))
+  return singleFlight(collect)
 }

@@ -6,6 +6,12 @@ const CONCURRENT_LOADS = 64
 /** The total length of the records that a page should load. */
 const TARGET_LENGTH = 32 * 2 ** 20
 
+/** Where a listing of keys or tasks continues. */
+export interface Position {
+  /** The cursor of the store. */
+  readonly after?: string
+}
+
 interface LoadedPage<Item> {
   readonly items: Item[]
   readonly cursor: string | undefined

@@ -302,8 +302,9 @@ function isNegativeAnswer({ code, cause }: GyreError): boolean {
 }
 
 /** Returns the result of a lookup whose source has responded, but lists no endpoint. */
-export function emptyAnswer(seed: string, reason: string): Found {
-  return { endpoints: [], failures: [new GyreError('SEED_UNRESOLVED', `seed ${seed}: ${reason}`)] }
+export function emptyAnswer(seed: string, reason: string, options?: ErrorOptions): Found {
+  const failure = new GyreError('SEED_UNRESOLVED', `seed ${seed}: ${reason}`, options)
+  return { endpoints: [], failures: [failure] }
 }
 
 function sourceError(cause: unknown): GyreError {

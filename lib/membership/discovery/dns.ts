@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { onAbort } from '../../base/abort-listeners.js'
+import { attempt } from '../../base/attempt.js'
 import { type Endpoint, endpointOf, parseEndpoint, splitEndpoint } from '../../base/endpoint.js'
 import { GyreError, describeSystemError } from '../../base/error.js'
 import { type Discovery, type Found, emptyAnswer } from './discovery.js'
@@ -38,12 +39,9 @@ export function parseHost(text: string): Host {
   const port = Number(digits)
   const isName = name !== undefined && isIP(name) === 0 && !/^[\d.]+$/.test(name)
   if (isName && port > 0 && port <= 65_535) return { host: name, port }
-  try {
-    const { ip, port: seedPort } = splitEndpoint(parseEndpoint(text))
-    if (seedPort > 0) return { host: ip, port: seedPort }
-  } catch {
-    // The error of `parseEndpoint` would suggest that a seed cannot have a host name.
-  }
+  // The error of `parseEndpoint` would suggest that a seed cannot have a host name.
+  const seed = attempt(() => splitEndpoint(parseEndpoint(text)))
+  if (seed !== undefined && seed.port > 0) return { host: seed.ip, port: seed.port }
   throw new GyreError(
     'BAD_ENDPOINT',
     `expected a seed with a port, such as "10.0.0.5:7946" or "api-1:7946", got ${JSON.stringify(text)}`,
@@ -94,17 +92,14 @@ const HOSTS_FILE =
  */
 function listedAddresses(host: string, path: string): string[] {
   const normalise = (name: string): string => name.toLowerCase().replace(/\.$/, '')
-  try {
-    return readFileSync(path, 'utf8')
-      .split('\n')
-      .map((line) => line.replace(/#.*/, '').trim().split(/\s+/))
-      .filter(
-        ([address, ...names]) => isIP(address) && names.map(normalise).includes(normalise(host)),
-      )
-      .map(([address]) => address)
-  } catch {
-    return []
-  }
+  const text = attempt(() => readFileSync(path, 'utf8')) ?? ''
+  return text
+    .split('\n')
+    .map((line) => line.replace(/#.*/, '').trim().split(/\s+/))
+    .filter(
+      ([address, ...names]) => isIP(address) && names.map(normalise).includes(normalise(host)),
+    )
+    .map(([address]) => address)
 }
 
 /**

@@ -3,6 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import { isIP } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { onAbort } from '../../base/abort-listeners.js'
+import { attempt } from '../../base/attempt.js'
 import { endpointOf, type Endpoint } from '../../base/endpoint.js'
 import { GyreError } from '../../base/error.js'
 import { truncate } from '../../base/truncate.js'
@@ -74,11 +75,7 @@ export function kubernetesSeeds(
         const reason = signal.aborted
           ? `the Kubernetes API did not respond within ${timeoutMs} ms; check that network policies allow this pod to reach it`
           : (code ?? message)
-        const description = `seed k8s:${service}: ${reason}`
-        return {
-          endpoints: [],
-          failures: [new GyreError('SEED_UNRESOLVED', description, { cause })],
-        }
+        return emptyAnswer(`k8s:${service}`, reason, { cause })
       }
     },
   }
@@ -125,12 +122,8 @@ async function fetchSlices(
  * permission.
  */
 function messageIn(body: string): string {
-  try {
-    return (JSON.parse(body) as { readonly message: string }).message.trim()
-  } catch {
-    // A proxy in front of the API may respond in any other format.
-    return body
-  }
+  // A proxy in front of the API may respond in any other format.
+  return attempt((): string => JSON.parse(body).message.trim()) ?? body
 }
 
 function endpointsIn(slices: readonly EndpointSlice[], port: number): Endpoint[] {

@@ -16,6 +16,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { clearInterval, setInterval } from 'node:timers'
+import { attempt } from '../../base/attempt.js'
 import { type Endpoint, parseEndpoint } from '../../base/endpoint.js'
 import { GyreError, describeSystemError } from '../../base/error.js'
 import type { Discovery, Found } from './discovery.js'
@@ -166,14 +167,5 @@ function isRunning(pid: number): boolean {
     return process.kill(pid, 0)
   } catch (error) {
     return (error as NodeJS.ErrnoException).code !== 'ESRCH'
-  }
-}
-
-/** Returns the result of `work`, or undefined if it throws. */
-function attempt<T>(work: () => T): T | undefined {
-  try {
-    return work()
-  } catch {
-    return undefined
   }
 }

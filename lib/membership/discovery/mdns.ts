@@ -4,7 +4,7 @@ import { networkInterfaces } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { endpointOf, splitEndpoint, type Endpoint } from '../../base/endpoint.js'
 import { GyreError } from '../../base/error.js'
-import type { Discovery, Found } from './discovery.js'
+import { type Discovery, type Found, emptyAnswer } from './discovery.js'
 
 /** How long to collect responses after sending a multicast query. */
 const RESPONSE_WINDOW_MS = 300
@@ -68,11 +68,7 @@ export function mdnsSeeds(name: string, load: () => MulticastDns = loadPackage):
         const asked = queryPeers(multicast, service).finally(() => multicast.destroy())
         return { endpoints: await asked, failures: [] }
       } catch (cause) {
-        const description = `seed mdns:${name}: ${(cause as Error).message}`
-        return {
-          endpoints: [],
-          failures: [new GyreError('SEED_UNRESOLVED', description, { cause })],
-        }
+        return emptyAnswer(`mdns:${name}`, (cause as Error).message, { cause })
       }
     },
     announce(self): () => void {

@@ -1,3 +1,4 @@
+import { keepNewest } from '../../base/keep-newest.js'
 import type { Key, Keyring } from './keyring.js'
 import { TAG_BYTES, deriveKey, nonceOf, encrypt, decrypt } from './aes-gcm.js'
 import { halfSipHash } from './half-siphash.js'
@@ -174,7 +175,7 @@ export class DatagramCipher {
     if (plaintext === undefined) return 'key'
     // Cache the session key only after successful decryption, which proves that the sender has a
     // cluster key.
-    if (known === undefined) this.remember(from, sender)
+    if (known === undefined) keepNewest(this.senders.set(from, sender), MAX_SENDERS)
     sender.window.accept(counter)
     return plaintext
   }
@@ -226,12 +227,5 @@ export class DatagramCipher {
     for (let i = 0; i < heads; i++) words[i] = encrypted.readInt32LE(4 * i)
     for (let i = 0; i < TAG_BYTES / 4; i++) words[heads + i] = encrypted.readInt32LE(tagAt + 4 * i)
     return halfSipHash(key.markKey, words)
-  }
-
-  private remember(from: string, sender: SenderKey): void {
-    if (this.senders.size === MAX_SENDERS) {
-      this.senders.delete(this.senders.keys().next().value as string)
-    }
-    this.senders.set(from, sender)
   }
 }

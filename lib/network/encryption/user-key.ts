@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto'
 import { existsSync, linkSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
+import { attempt } from '../../base/attempt.js'
 import { OptionError, describeSystemError } from '../../base/error.js'
 import { permissiveMode } from '../../base/file-mode.js'
 import { keyLines, parseKeys } from './keyring-file.js'
@@ -41,11 +42,7 @@ export function openUserKey(): Key[] {
 
 /** Returns the user key for a client, or an empty list if there is no readable file. */
 export function findUserKey(): string[] {
-  try {
-    return keyLines(readFileSync(userKeyPath(), 'utf8'))
-  } catch {
-    return []
-  }
+  return attempt(() => keyLines(readFileSync(userKeyPath(), 'utf8'))) ?? []
 }
 
 /** A link appears with its whole content, and fails if another process has been faster. */

@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { clearTimeout, setImmediate, setTimeout } from 'node:timers'
 import { DgramAsPromised, type SocketAsPromised } from 'dgram-as-promised'
 import type { Socket as DgramSocket, RemoteInfo, SocketOptions } from 'node:dgram'
@@ -138,7 +139,8 @@ export async function openServer(
   port: number,
 ): Promise<{ readonly server: Server; readonly port: number }> {
   const server = createServer().on('connection', refuse)
-  return { server, port: await listen(server, ip, port) }
+  await once(server.listen({ host: ip, port, ipv6Only: true, exclusive: true }), 'listening')
+  return { server, port: (server.address() as { port: number }).port }
 }
 
 /**
@@ -312,16 +314,6 @@ function connectError(to: Endpoint, code: string): Error {
   if (UNANSWERED.has(code))
     return new StreamUnanswered(`${to} did not respond to the connection attempt`)
   return new Error(`cannot connect to ${to}: ${code}`)
-}
-
-function listen(server: Server, host: string, port: number): Promise<number> {
-  return new Promise((resolve, reject) => {
-    server.once('error', reject)
-    server.listen({ host, port, ipv6Only: true, exclusive: true }, () => {
-      server.removeListener('error', reject)
-      resolve((server.address() as { port: number }).port)
-    })
-  })
 }
 
 async function bindSocket(address: string, port: number): Promise<DatagramSocket> {

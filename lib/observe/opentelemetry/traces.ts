@@ -10,6 +10,7 @@ import {
   propagation,
   trace,
 } from '@opentelemetry/api'
+import { attempt } from '../../base/attempt.js'
 import type { TracedCall, Tracing } from '../../index.js'
 import { errorMessage } from '../../base/error.js'
 
@@ -54,10 +55,11 @@ export function traceMessages(): Tracing {
     try {
       return await context.with(trace.setSpan(parent, span), work)
     } catch (error) {
-      ignoringErrors(() => recordFailure(span, error))
+      // An error in the trace exporter must not affect the delivery of the message.
+      attempt(() => recordFailure(span, error))
       throw error
     } finally {
-      ignoringErrors(() => span.end())
+      attempt(() => span.end())
     }
   }
   const linked: NonNullable<Tracing['linked']> = (about, text, handle) => {
@@ -107,15 +109,6 @@ function extract(text: string): Context {
   const extracted = propagation.extract(ROOT_CONTEXT, carrier)
   const steps = Number(carrier[STEPS_FIELD])
   return steps > 0 ? extracted.setValue(STEPS, steps) : extracted
-}
-
-/** An error in the trace exporter must not affect the delivery of the message. */
-function ignoringErrors(record: () => void): void {
-  try {
-    record()
-  } catch {
-    // The span is lost.
-  }
 }
 
 function recordFailure(span: Span, error: unknown): void {

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { type Entities, Entity, EntityTask } from '../../../lib/entities/index.js'
-import { SocketTurns } from '../../../lib/entities/internal.js'
+import { SocketTurns } from '../../../lib/entities/sockets/socket-turns.js'
 import { type Members, type World, keyOn, never, sleep, withMembers } from '../members.js'
 
 // A chain of nested calls ends at the entity "leaf", which takes down its owners. The tests place the

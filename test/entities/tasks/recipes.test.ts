@@ -1,6 +1,6 @@
 import t from 'tap'
 import { Entity, EntityTask } from '../../../lib/entities/index.js'
-import { SocketTurns } from '../../../lib/entities/internal.js'
+import { SocketTurns } from '../../../lib/entities/sockets/socket-turns.js'
 import { BLOCKS } from '../../docs/blocks.js'
 import { withMembers } from '../members.js'
 

@@ -3,7 +3,6 @@ import { crc32 } from 'node:zlib'
 import t from 'tap'
 import {
   ALIVE,
-  DenseMemberTable,
   MemberDirectory,
   encodeAhead,
   incarnationOf,
@@ -16,6 +15,7 @@ import {
   type Endpoint,
 } from '../../../lib/membership/core/index.js'
 import { StallAnnouncer } from '../../../lib/cluster/members/stall-announcer.js'
+import { DenseMemberTable } from '../../../lib/membership/core/view/dense-member-table.js'
 import { HeartbeatThread } from '../../../lib/membership/heartbeat/heartbeat-thread.js'
 import { ThreadedUdpSocket } from '../../../lib/membership/heartbeat/threaded-udp-socket.js'
 import { PingResponder } from '../../../lib/membership/heartbeat/ping-responder.js'

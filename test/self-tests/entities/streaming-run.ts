@@ -1,5 +1,5 @@
 import { type Entities, entities } from '../../../lib/entities/index.js'
-import { SocketTurns } from '../../../lib/entities/internal.js'
+import { SocketTurns } from '../../../lib/entities/sockets/socket-turns.js'
 import { forbid } from '../../../sim/histories/forbid.js'
 import { sharedDatabaseOf } from '../../../sim/simulate/world/shared-database.js'
 import type { SimulatedNode } from '../../../sim/simulate/world/simulated-node.js'

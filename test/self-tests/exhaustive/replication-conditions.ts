@@ -1,4 +1,4 @@
-import { type Membership, NO_MEMBERSHIP } from '../../../lib/entities/stores/replication/index.js'
+import { type Membership, NO_MEMBERSHIP } from '../../../lib/entities/stores/replication/view.js'
 import type { Processes } from './replication-ledger.js'
 
 /** The members of the model. A process is named after its member and its start, such as `a1`. */

@@ -1,11 +1,11 @@
 import { invariant } from '../../../base/invariant.js'
+import { checkFunction } from '../../../base/option-validation.js'
 import {
   type Pacer,
   type RunInContext,
   type Runtime,
   captureContext,
 } from '../../../runtime/index.js'
-import { badOption } from '../../messages/message.js'
 import { TimedHookRunner } from './timed-hook-runner.js'
 import type { SlotContext, OwnedSlot } from './owned-slot.js'
 import type { SlotFaultReporter } from './slot-fault-reporter.js'
@@ -80,8 +80,7 @@ export class SlotFinalizers {
 
   /** Registers a hook, and returns a function that removes it. @throws GyreError `BAD_OPTION` */
   add(hook: Finalizer, maySave: boolean): () => void {
-    if (typeof hook !== 'function')
-      throw badOption(`finalize: expected a function, got ${typeof hook}`)
+    checkFunction('finalize', hook)
     const calls = new TimedHookRunner(this.runtime, this.drainMs)
     const registration = { hook, maySave, calls, inContext: captureContext(this.runtime) }
     this.registrations.add(registration)

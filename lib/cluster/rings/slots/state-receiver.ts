@@ -90,11 +90,6 @@ export class StateReceiver {
     this.expiry = new CoalescingTimer(deps.runtime, () => this.expire())
   }
 
-  /** The number of transfers that occupy memory or capacity. */
-  get incomingCount(): number {
-    return this.incoming.size
-  }
-
   /**
    * Whether a transfer or a receipt is still pending. Transfers without a reservation have the
    * number 0, and are ignored, because their sender never cancels them.

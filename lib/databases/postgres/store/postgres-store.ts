@@ -1,4 +1,5 @@
 import { checkOptionNames } from '../../../base/option-validation.js'
+import { singleFlight } from '../../../base/single-flight.js'
 import {
   BatchedTable,
   logClientWarnings,
@@ -91,11 +92,8 @@ export function postgresStore(options: Partial<PostgresPoolStoreOptions>): Postg
   const statements = entityStatements(table, mayLoseWrites)
   const timeoutMs = resolveTimeout(options.timeoutMs)
   const query = gate.queryFor(table, timeoutMs)
-  let risks: Promise<string[]> | undefined
   // The types of a process start together, so they share one statement.
-  const findOwnRisks = (): Promise<string[]> => {
-    return (risks ??= findRisks(query, table).finally(() => (risks = undefined)))
-  }
+  const findOwnRisks = singleFlight(() => findRisks(query, table))
   const keyCheck = new PrimaryKeyCheck(query, table)
   const isPooled = options.pool !== undefined
   const listings = new SharedListings(timeoutMs)

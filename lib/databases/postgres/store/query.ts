@@ -1,4 +1,4 @@
-import { GyreError } from '../../../base/error.js'
+import { badOption } from '../../../base/error.js'
 
 /** Runs one parameterised SQL statement, like the `query` method of a `pg` pool. */
 export type Query = (
@@ -30,10 +30,7 @@ export function quoteTableName(table: string): string {
   if (typeof table === 'string' && /^([a-z_][a-z0-9_]*\.)?[a-z_][a-z0-9_]*$/i.test(table)) {
     return table.toLowerCase().replaceAll(/\w+/g, '"$&"')
   }
-  throw new GyreError(
-    'BAD_OPTION',
-    `table: expected an SQL table name, got ${JSON.stringify(table)}`,
-  )
+  throw badOption(`table: expected an SQL table name, got ${JSON.stringify(table)}`)
 }
 
 /** Returns the code of an error, which is the SQLSTATE if the server reported the error. */
@@ -50,8 +47,7 @@ async function queryRows(query: Query, text: string, values: unknown[]): ReturnT
   const result = await query(text, values)
   if (Array.isArray(result?.rows)) return result
   const got = Array.isArray(result) ? 'an array' : `${typeof result} without rows`
-  throw new GyreError(
-    'BAD_OPTION',
+  throw badOption(
     `query: expected a function that resolves with { rows }, got ${got} as its result; with postgres.js, pass async (text, values) => ({ rows: await sql.unsafe(text, values) })`,
   )
 }

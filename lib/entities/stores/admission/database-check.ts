@@ -179,12 +179,7 @@ export class DatabaseCheck {
 
   private readonly limit = <T>(operation: Promise<T>, timeoutMs: number): Promise<T> => {
     const { ring, deadlines } = this.deps
-    return new Promise((resolve, reject) => {
-      const expire = (): void => reject(new Error(`no response within ${timeoutMs} ms`))
-      const wait = { endsAt: ring.peers.clock.now() + timeoutMs, position: 0, expire }
-      deadlines.add(wait)
-      void operation.then(resolve, reject).finally(() => deadlines.delete(wait))
-    })
+    return deadlines.limit(operation, ring.peers.clock.now() + timeoutMs, timeoutMs)
   }
 }
 

@@ -19,6 +19,5 @@ export {
   MAX_STALLS,
   type Membership,
   namesIn,
-  NO_MEMBERSHIP,
   type View,
 } from './view.js'

@@ -13,7 +13,7 @@ import { MISPLACED_OPTIONS } from '../../definition/entity-definition.js'
 import { declare } from './task-declarations.js'
 import { TurnTasks } from './turn-tasks.js'
 
-export const TASK_NAME: RegExp = /^[\w.-]{1,64}$/
+const TASK_NAME = /^[\w.-]{1,64}$/
 const OPTION_SPECS = {
   runOn: true,
   retries: { range: [0, 1_000_000], whole: true },
@@ -139,10 +139,7 @@ export class EntityTask<E extends Entity, Args extends unknown[], Result> {
       rejectOtherCopy(entity, 'EntityTask: the entity is from')
       throw badOption('EntityTask: expected `this` of an entity first')
     }
-    if (typeof name !== 'string' || !TASK_NAME.test(name)) {
-      const expected = 'a name of 1 to 64 letters, digits, dots, hyphens and underscores'
-      throw badOption(`EntityTask: expected ${expected}, got ${formatValue(name)}`)
-    }
+    checkTaskName('EntityTask', name)
     if (typeof work !== 'function' || (onEnd !== undefined && typeof onEnd !== 'function')) {
       throw badOption(`EntityTask "${name}": expected a function for the work and for the callback`)
     }
@@ -223,4 +220,11 @@ function checkOptions(context: string, options: EntityTaskOptions): void {
     if (options[name] !== undefined)
       checkOption(`${context}: ${name}`, OPTION_SPECS[name], options[name])
   }
+}
+
+/** @throws GyreError `BAD_OPTION` */
+export function checkTaskName(caller: string, name: unknown): void {
+  if (typeof name === 'string' && TASK_NAME.test(name)) return
+  const expected = 'a name of 1 to 64 letters, digits, dots, hyphens and underscores'
+  throw badOption(`${caller}: expected ${expected}, got ${formatValue(name)}`)
 }

@@ -1,3 +1,4 @@
+import { parseJson } from '../../../base/attempt.js'
 import type { PeerClock } from '../../../index.js'
 import { randomId } from '../../calls/call-sequence.js'
 import type { Deadlines } from '../../calls/deadlines.js'
@@ -32,7 +33,7 @@ export class RuleTable {
     const endsAt = clock.now() + TIMEOUT_MS
     for (let spreadMs = FIRST_SPREAD_MS; ; spreadMs = Math.min(2 * spreadMs, MAX_SPREAD_MS)) {
       const row = await this.limit(open().load(key), endsAt)
-      const value = change(parse(row?.data))
+      const value = change(row?.data && parseJson(row.data))
       if (value === undefined) return
       const next = { etag: randomId(), data: JSON.stringify(value) }
       if (await this.limit(open().commit(key, row?.etag, next), endsAt)) return
@@ -44,22 +45,6 @@ export class RuleTable {
 
   /** Rejects if an operation of the store is late, or if the type closes first. */
   limit<T>(operation: Promise<T>, endsAt: number = this.deps.clock.now() + TIMEOUT_MS): Promise<T> {
-    const { deadlines } = this.deps
-    return new Promise((resolve, reject) => {
-      const expire = (): void => reject(new Error(`no response within ${TIMEOUT_MS} ms`))
-      const wait = { endsAt, position: 0, expire }
-      deadlines.add(wait)
-      void Promise.resolve(operation)
-        .then(resolve, reject)
-        .finally(() => deadlines.delete(wait))
-    })
-  }
-}
-
-function parse(data: string | undefined): unknown {
-  try {
-    return data && JSON.parse(data)
-  } catch {
-    return undefined
+    return this.deps.deadlines.limit(Promise.resolve(operation), endsAt, TIMEOUT_MS)
   }
 }

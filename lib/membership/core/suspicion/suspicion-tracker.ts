@@ -92,11 +92,6 @@ export class SuspicionTracker {
     return this.deadlines.size
   }
 
-  /** When the next suspicion expires, or Infinity if no member is suspected. */
-  get nextDeadline(): number {
-    return this.timers[TIMER.suspicion]
-  }
-
   /** The member whose suspicion expires next. */
   get nextMember(): MemberIndex {
     return this.memberAt(0)

@@ -3,7 +3,7 @@ import type { PartitionHealPolicy } from '../claims/partition-heal-policy.js'
 import type { HeldSlot, Holding, Reason, OwnershipContext } from '../model/host.js'
 import type { ClaimSync } from '../claims/claim-sync.js'
 import type { LeaseManager } from '../leases/lease-manager.js'
-import { NO_TERM, groupByTerm, isAssignment, type Term } from '../model/term.js'
+import { NO_TERM, isAssignment, type Term } from '../model/term.js'
 import type { PendingHandoffSlots } from './pending-handoff-slots.js'
 
 interface SlotHolderDeps extends Pick<OwnershipContext, 'id' | 'work' | 'view' | 'claims'> {
@@ -81,7 +81,7 @@ export class SlotHolder {
   /** Resumes the work for slots whose handoff was cancelled. */
   keep(slots: readonly number[]): void {
     const termOf = (slot: number): Term => (this.deps.held.get(slot) as Holding).term
-    for (const [term, kept] of groupByTerm(slots, termOf)) {
+    for (const [term, kept] of Map.groupBy(slots, termOf)) {
       this.deps.work.acquired(kept, term, this.deps.id, 'kept')
     }
   }

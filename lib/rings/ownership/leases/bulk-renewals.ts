@@ -1,5 +1,5 @@
 import type { Want } from '../model/messages.js'
-import { groupByTerm, type Term } from '../model/term.js'
+import type { Term } from '../model/term.js'
 import { LeaseDigest } from './lease-digest.js'
 
 /**
@@ -46,15 +46,14 @@ export class BulkRenewals {
       const lists = votersOf(slot)
       for (const voters of lists) this.lists.set(voters.join('\n'), voters)
       for (const voter of new Set(lists.flat())) {
-        if (!slotsByVoter.has(voter)) slotsByVoter.set(voter, [])
-        slotsByVoter.get(voter)?.push(slot)
+        slotsByVoter.getOrInsert(voter, []).push(slot)
       }
     }
     const termOf = (slot: number): Term => (leases.get(slot) as { term: Term }).term
     for (const [voter, all] of slotsByVoter) {
       const digest = new LeaseDigest()
       for (const slot of all) digest.add(slot, termOf(slot))
-      const wants = [...groupByTerm(all, termOf)].map(([term, slots]) => ({ term, slots }))
+      const wants = [...Map.groupBy(all, termOf)].map(([term, slots]) => ({ term, slots }))
       this.sets.set(voter, { digest: digest.value, wants })
     }
   }

@@ -1,6 +1,7 @@
 import { assert } from '../../../base/error.js'
+import { keepNewest } from '../../../base/keep-newest.js'
 import type { Grant, RunId, Want } from '../model/messages.js'
-import { groupByTerm, NO_TERM, type Term } from '../model/term.js'
+import { NO_TERM, type Term } from '../model/term.js'
 import { BulkRenewals, quorumTime, type LeaseSet, type VotersOf } from './bulk-renewals.js'
 
 /** The state of the lease on a slot that this member holds or is requesting. */
@@ -159,11 +160,7 @@ export class LeaseQuorum {
         requests.push({ voter, giver, round, wants, ...(isBulk && { renews: set.digest }) })
       }
     }
-    // Evict the oldest requests first. A map iterates in insertion order.
-    for (const round of this.rounds.keys()) {
-      if (this.rounds.size <= MAX_PENDING_ASKS) break
-      this.rounds.delete(round)
-    }
+    keepNewest(this.rounds, MAX_PENDING_ASKS)
     return requests
   }
 
@@ -173,9 +170,7 @@ export class LeaseQuorum {
     for (const slot of slotsOf(wants)) {
       const { giver, grants } = this.claimed.get(slot) as LeaseState
       const key = `${giver}\n${grants.has(voter)}`
-      const batch = batches.get(key)
-      if (batch === undefined) batches.set(key, { giver, slots: [slot] })
-      else batch.slots.push(slot)
+      batches.getOrInsert(key, { giver, slots: [] }).slots.push(slot)
     }
     return [...batches.values()].flatMap(({ giver, slots }) => {
       return this.pages(slots).map((page) => ({ giver, wants: page }))
@@ -185,7 +180,7 @@ export class LeaseQuorum {
   private pages(slots: readonly number[]): Want[][] {
     const all: Want[][] = [[]]
     let room = MAX_WANTS_BYTES
-    for (const [term, wanted] of groupByTerm(slots, (slot) => this.term(slot))) {
+    for (const [term, wanted] of Map.groupBy(slots, (slot) => this.term(slot))) {
       for (let at = 0; at < wanted.length;) {
         if (room < TERM_BYTES + SLOT_BYTES) {
           all.push([])

@@ -156,21 +156,6 @@ export function isAssignment(term: Term): boolean {
   return term <= MAX_ASSIGNMENT && term >= MIN_ASSIGNMENT
 }
 
-/** Groups slots by their terms. */
-export function groupByTerm(
-  slots: readonly number[],
-  termOf: (slot: number) => Term,
-): Map<Term, number[]> {
-  const groups = new Map<Term, number[]>()
-  for (const slot of slots) {
-    const term = termOf(slot)
-    const group = groups.get(term)
-    if (group === undefined) groups.set(term, [slot])
-    else group.push(slot)
-  }
-  return groups
-}
-
 /** Returns the term that the same member would generate `ms` milliseconds later. */
 export function addMs(term: Term, ms: number): Term {
   return term + (BigInt(ms) << ID_BITS)

@@ -14,10 +14,10 @@ t.test('a cancelled handoff frees the memory of both members', async (t) => {
     a.ring.finalize(() => world.sleep(1_000))
     a.cluster.setTraits({ weight: 0 })
     await world.until(() => a.memory.size === 1, 2_000)
-    t.ok(b.exchange.receiver.incomingCount > 0)
+    t.ok(b.exchange.receiver.incoming.size > 0)
     a.cluster.setTraits({ weight: 1 })
     await world.sleep(2_000)
-    t.same([b.exchange.receiver.incomingCount, a.exchange.sender.unconfirmedCount], [0, 0])
+    t.same([b.exchange.receiver.incoming.size, a.exchange.sender.unconfirmedCount], [0, 0])
     t.same(a.lost, [broken], 'a release that has thrown may have destroyed the state')
     t.equal(a.intact.length + b.intact.length, 63)
   })
@@ -50,7 +50,7 @@ t.test(
       await world.sleep(100)
       ;(a.ring as any).end(false)
       await world.sleep(1_000)
-      t.same([a.lost, b.exchange.receiver.incomingCount], [owned, 0])
+      t.same([a.lost, b.exchange.receiver.incoming.size], [owned, 0])
       t.match(a.messages[0], /^the state of slots (\d+, ){7}\d+ and \d+ more of ring "jobs"/)
     })
   },
@@ -82,9 +82,9 @@ t.test('a receiver that closes frees the states that it holds', async (t) => {
   await withState(2, {}, async (world, [a, b]) => {
     a.ring.finalize(() => world.sleep(1_000))
     a.cluster.setTraits({ weight: 0 })
-    await world.until(() => b.exchange.receiver.incomingCount > 0, 2_000)
+    await world.until(() => b.exchange.receiver.incoming.size > 0, 2_000)
     await b.cluster.close()
-    t.equal(b.exchange.receiver.incomingCount, 0)
+    t.equal(b.exchange.receiver.incoming.size, 0)
   })
 })
 

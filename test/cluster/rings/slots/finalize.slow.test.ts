@@ -173,7 +173,7 @@ t.test(
     await withState(2, {}, async (world, [a, b]) => {
       a.ring.finalize(({ slot }) => world.sleep(600).then(() => a.memory.delete(slot)))
       a.cluster.setTraits({ weight: 0 })
-      await world.until(() => b.exchange.receiver.incomingCount > 0, 2_000)
+      await world.until(() => b.exchange.receiver.incoming.size > 0, 2_000)
       await world.sleep(100)
       a.removeCarrier()
       a.carry()

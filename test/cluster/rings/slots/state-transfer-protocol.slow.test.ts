@@ -63,7 +63,7 @@ t.test('invalid state chunks and notifications are rejected without any effect',
     t.equal(b.exchange.deps.messenger.counters.messagesMalformed, malformed.length)
     t.notOk(await part('x', 0, 2 ** 26 + 1), 'a state above the size limit is rejected')
     t.notOk(await part('lo', 3, 5), 'a chunk without a first chunk is rejected')
-    t.equal(b.exchange.receiver.incomingCount, 0)
+    t.equal(b.exchange.receiver.incoming.size, 0)
     t.ok(await part('hel', 0, 5))
     t.notOk(await part('lo', 2, 5), 'a chunk at the wrong offset is rejected')
     t.notOk(await part('lo', 3, 6), 'a chunk with another total length is rejected')
@@ -83,7 +83,7 @@ t.test('invalid state chunks and notifications are rejected without any effect',
     const large = a.ring.owned.slice(1, 5).map((one) => part('x', 0, 2 ** 26, { slot: one }))
     t.same(await Promise.all(large), [true, true, true, false], 'waiting states are bounded')
     await world.sleep(16_000)
-    t.equal(b.exchange.receiver.incomingCount, 0, 'waiting states expire')
+    t.equal(b.exchange.receiver.incoming.size, 0, 'waiting states expire')
   })
 })
 
@@ -201,7 +201,7 @@ t.test(
       world.kill(0)
       await world.sleep(2_000)
       t.same(
-        [b, c].map(({ exchange }) => exchange.receiver.incomingCount),
+        [b, c].map(({ exchange }) => exchange.receiver.incoming.size),
         [0, 0],
       )
       t.same(
@@ -217,7 +217,7 @@ t.test('a chunk that arrives after its handoff does not delay the next leave', a
     const chunk = { slot: b.ring.owned[0], length: 1, offset: 0, part: Buffer.of(1), transfer: 5 }
     const { deps, protocol } = a.exchange
     await deps.messenger.callInternal('node-1', protocol.partTopic, encodeSlotState(chunk))
-    t.equal(b.exchange.receiver.incomingCount, 0)
+    t.equal(b.exchange.receiver.incoming.size, 0)
     const startedAt = world.now
     await b.cluster.leave()
     t.ok(world.now - startedAt < 3_000, `the leave takes ${world.now - startedAt} ms`)
@@ -230,7 +230,7 @@ t.test('a handoff between two owners of a slot does not delay the next leave', a
     await world.sleep(20_000)
     heal()
     await world.sleep(20_000)
-    for (const { exchange } of [a, b, c]) t.equal(exchange.receiver.incomingCount, 0)
+    for (const { exchange } of [a, b, c]) t.equal(exchange.receiver.incoming.size, 0)
     const startedAt = world.now
     await a.cluster.leave()
     t.ok(world.now - startedAt < 3_000, `the leave takes ${world.now - startedAt} ms`)

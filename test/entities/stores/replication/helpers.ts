@@ -3,12 +3,12 @@ import {
   type Membership,
   type Message,
   newOperation,
-  NO_MEMBERSHIP,
   type Operation,
   Replica,
   type Row,
   type Space,
 } from '../../../../lib/entities/stores/replication/index.js'
+import { NO_MEMBERSHIP } from '../../../../lib/entities/stores/replication/view.js'
 
 export interface Packet {
   readonly from: string

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { SocketTurns } from '../../../../lib/entities/internal.js'
+import { SocketTurns } from '../../../../lib/entities/sockets/socket-turns.js'
 import { sleep } from '../../members.js'
 import { type Workshop, withWorkshop } from '../workshop.js'
 
