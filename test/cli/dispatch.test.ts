@@ -54,6 +54,10 @@ t.test('gyre', async (t) => {
       [['agent', '--weight', 'x'], /--weight: expected a number, got "x"/],
       [['agent', '--observe', 'x'], /--observe: expected ip:port/],
       [['agent', 'surplus'], /unexpected argument "surplus"/],
+      [['top', 'surplus'], /unexpected argument "surplus"/],
+      [['links', 'surplus'], /unexpected argument "surplus"/],
+      [['explain', 'a', 'surplus'], /unexpected argument "surplus"/],
+      [['keys', 'melt'], /keys: expected list, rotate, install, use or remove, got "melt"/],
       [['agent', '--key-file', ''], /^gyre: --key-file: cannot read : ENOENT/],
       [['status', '--key-file', 'none'], /^gyre: --key-file: cannot read none: ENOENT/],
       [
