@@ -175,6 +175,15 @@ async function startServer(t: Test) {
   return { ...server, port, admin: admin.on('error', () => {}) }
 }
 
+/** Returns the connections of the hosts to a server. */
+async function connectionsOf(admin: Redis): Promise<{ id: string; database: string }[]> {
+  const list = String(await admin.call('client', 'list', 'type', 'normal'))
+  return [...list.matchAll(/^id=(\d+) .* db=([1-9])/gm)].map(([, id, database]) => ({
+    id,
+    database,
+  }))
+}
+
 t.test('every client of Redis survives', { skip: noRedis, timeout }, async (t) => {
   let [primary, replica] = [await startServer(t), await startServer(t)]
   await replica.admin.replicaof('127.0.0.1', primary.port)
@@ -199,15 +208,20 @@ t.test('every client of Redis survives', { skip: noRedis, timeout }, async (t) =
     await hosts.resume(`switchover ${round}`)
   }
   // The application's connections may still lead to the replica. They reconnect, and gyre returns to them.
+  const stranded = new Set((await connectionsOf(replica.admin)).map(({ database }) => database))
+  const spares = (await connectionsOf(primary.admin)).filter((one) => stranded.has(one.database))
   await replica.admin.call('client', 'kill', 'type', 'normal')
   const databases = async (): Promise<string> => {
-    const lists = [primary, replica].map(({ admin }) =>
-      admin.call('client', 'list', 'type', 'normal'),
-    )
-    const found = String(await Promise.all(lists)).match(/(?<= db=)[1-9]/g) ?? []
+    const lists = await Promise.all([primary, replica].map(({ admin }) => connectionsOf(admin)))
+    const found = lists.flat().map(({ database }) => database)
     return found.sort().join('')
   }
-  await until(async () => (await databases()) === '12345', 30_000).catch(() => {})
+  // A host also has one connection while its client is reconnecting, but that connection is the spare.
+  const hasReturned = async (): Promise<boolean> => {
+    const ids = new Set((await connectionsOf(primary.admin)).map(({ id }) => id))
+    return !spares.some(({ id }) => ids.has(id)) && (await databases()) === '12345'
+  }
+  await t.resolves(until(hasReturned, 30_000), 'each host closes its spare')
   await hosts.resume('the return to its client')
   t.equal(await databases(), '12345', 'each host has one connection')
   t.equal(await primary.admin.dbsize(), 0, 'no host has written to database 0')
