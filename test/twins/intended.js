@@ -22,9 +22,27 @@ export const INTENDED_DIFFERENCES = [
   {
     figures: /^(store writes|bytes stored)/,
     reason: 'A turn lists each nested write in its own record before it makes that call.',
-    appliesTo: ({ methods = {} }) =>
-      Object.values(methods).flat().includes('nested') &&
-      methods.nested.some((step) => ['write', 'grow', 'destroy', 'log'].includes(step)),
+    appliesTo: hasNestedWrites,
     increase: (_, previous) => previous / 2,
   },
+  {
+    figures: /^bytes sent/,
+    reason: 'The same listing sends the large record of a full memory store to its backup.',
+    appliesTo: (program) => program.store === 'full' && hasNestedWrites(program),
+    increase: (_, previous) => previous / 2,
+  },
+  {
+    figures: /^median callback/,
+    reason:
+      'In a full store, the release never finishes some callbacks of tasks that have timed out, so its median omits them.',
+    appliesTo: (program) => program.store === 'full' && hasNestedWrites(program),
+    increase: ({ taskTimeoutMs = 0 }) => taskTimeoutMs,
+  },
 ]
+
+function hasNestedWrites({ methods = {} }) {
+  return (
+    Object.values(methods).flat().includes('nested') &&
+    methods.nested.some((step) => ['write', 'grow', 'destroy', 'log'].includes(step))
+  )
+}
