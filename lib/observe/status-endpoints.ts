@@ -29,7 +29,6 @@ export class StatusEndpoints {
   private readonly ready: ReadinessCheck
   /** The cached body of a successful `/healthz` response, and the time at which it expires. */
   private healthy = { text: 'ok', until: 0 }
-  /** Cluster-wide queries that are in flight. Concurrent requests share their results. */
 
   constructor(cluster: Cluster, changes: MembershipHistory, ready: ReadinessCheck) {
     this.cluster = cluster
