@@ -43,8 +43,8 @@ const TOKEN_DIGITS = 19
  * The field `server` contains the server's `run_id` and the time at which the ring opens. If the field is
  * missing or names another process, leases may have been forgotten, and their holders may still be
  * working. For one lease period, the script then only renews and hands off the unexpired leases.
- * It reports no token meanwhile, because a member would conclude that it has been superseded, and
- * would discard the state of its expired leases.
+ * It reports no token meanwhile, because a member would otherwise conclude that it has been superseded,
+ * and would discard the state of its expired leases.
  */
 const ACQUIRE: string = `
 local time = redis.call('TIME')

@@ -114,3 +114,20 @@ t.test('calls run in series for a minute if the store denies further connections
     t.has(await renew([4], 200), { concurrency: 3, isDown: false })
   })
 })
+
+t.test('a denial without a token does not count as a refusal', async (t) => {
+  const tokens = [0n, 9n]
+  const client = new LeaseClient({
+    store: { acquire: async () => ({ slots: [], seen: tokens.shift() }) },
+    runtime: systemRuntime,
+    notifier: { fault: () => {}, log: () => {} },
+    ring: 'gyre/jobs',
+    ttlMs: 3_000,
+    answerMs: 60_000,
+  })
+  const first = await new Promise((resolve) => {
+    for (const round of [1, 2])
+      client.ask({ round, wants: [{ term: 7n, slots: [round] }], asker: 'a/1', giver: '' }, resolve)
+  })
+  t.has(first, { round: 2, seen: 9n })
+})
