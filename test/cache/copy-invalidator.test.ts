@@ -1,4 +1,5 @@
 import t from 'tap'
+import { CopyInvalidator } from '../../lib/cache/copy-invalidator.js'
 import { cacheOnRing } from '../../lib/cache/index.js'
 import { simulate } from '../../sim/index.js'
 import { keysOf } from '../cluster/rings/requests.js'
@@ -191,3 +192,17 @@ t.test('bytes and their text name the same entry', (t) =>
     t.same(await readAll('café'), Array(4).fill(store.version))
   }),
 )
+
+t.test('a holder whose process is unknown is awaited until it has left', async (t) => {
+  let now = 0
+  const clock = {
+    now: () => now,
+    soon: queueMicrotask,
+    after: (ms, callback) => ((now += ms), callback()),
+  }
+  const request = () => Promise.reject(new Error('unreachable'))
+  const peers = { clock, request, self: { id: 'a' }, hasLeft: () => now >= 2_000 }
+  const response = Buffer.from(JSON.stringify([['b', 60_000, undefined]]))
+  await new CopyInvalidator(peers, 'cache', 60_000).invalidate('key', response)
+  t.ok(now >= 2_000 && now < 4_000, `${now} ms`)
+})
