@@ -72,6 +72,9 @@ t.test('members with and without NAT find each other through a topic', async (t)
   const swarms = [open(), open({ nat: false }), open({ nat: false }), open()]
   const clusters = await Promise.all(swarms.map((swarm, i) => join(`m${i}`, swarm)))
   await until(() => clusters.every(({ members }) => members.length === 4), 60_000)
+  // Gossip can complete the lists while simultaneous dials have left a member with only dead connections.
+  for (const { seeds } of swarms)
+    await until(async () => (await seeds.find()).endpoints.length === 3, 60_000)
   const [hidden, reached] = clusters
   t.match(hidden.self.endpoint, /^\[fd.*\]:1$/)
   t.equal(hidden.self.endpoint, swarms[0].address)
