@@ -177,7 +177,8 @@ function Advice({
       </p>
       {code in FAILURES && ring !== undefined && (
         <p>
-          <button onClick={() => showType(ring)}>
+          {/* If the problems change places, a click or the focus must not pass to another type. */}
+          <button key={ring} onClick={() => showType(ring)}>
             Show the failing keys of <bdi>{ring}</bdi>
           </button>
         </p>
