@@ -33,7 +33,8 @@ async function openPostgres(t) {
 async function openRedis(t) {
   const server = await startRedis()
   const admin = new Redis({ path: server.path })
-  t.teardown(() => admin.quit().then(() => server.stop()))
+  t.teardown(() => server.stop())
+  t.teardown(() => admin.disconnect())
   for (const id of IDS) await admin.acl('SETUSER', id, 'on', '>secret', '~*', '+@all')
   await admin.acl('SETUSER', 'default', 'off')
   return {

@@ -46,7 +46,8 @@ async function connectPostgres(t: Test): Promise<any> {
 async function connectRedis(t: Test): Promise<any> {
   const server = await startRedis()
   const client = new (require('ioredis').Redis)({ path: server.path })
-  t.teardown(() => client.quit().then(() => server.stop()))
+  t.teardown(() => server.stop())
+  t.teardown(() => client.disconnect())
   return client
 }
 

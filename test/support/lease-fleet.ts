@@ -31,7 +31,8 @@ async function openPostgres(t: Test): Promise<LeaseDatabase> {
 async function openRedis(t: Test): Promise<LeaseDatabase> {
   const server = await startRedis()
   const client = new Redis(server.path)
-  t.teardown(() => client.quit().then(() => server.stop()))
+  t.teardown(() => server.stop())
+  t.teardown(() => client.disconnect())
   const counts = { statements: 0, leases: 0 }
   async function evaluate(script: string, keys: string[], args: string[]) {
     const reply: any = await client.eval(script, keys.length, ...keys, ...args)
