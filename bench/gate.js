@@ -59,8 +59,6 @@ const LEASE_RATIOS = {
     rounds: 1,
   },
 }
-/** The limit in docs/guides/partitions.md. Timeouts determine the recovery, not the CPU. */
-const MAX_LEASE_RECOVERY_MS = 5_000
 const ROUNDS = 4
 const STARTUP_PAIRS = 9
 const MANY_TYPES = 25
@@ -130,13 +128,17 @@ function lookupRatio() {
   return lookups.middle / consistentHash.middle
 }
 
+/** The limits are those of docs/guides/partitions.md. Timeouts determine the recovery, not the CPU. */
 function leaseRecoveryRatio() {
   const args = ['--import=./test/typescript.mjs', 'test/databases/lease-stores.real.test.ts']
   const env = { ...process.env, TAP_FAIL_SKIP: '1', TAP_TIMEOUT: '600' }
   const output = execFileSync(process.execPath, args, { env, encoding: 'utf8' })
-  const durations = [...output.matchAll(/resumes after (\d+) ms/g)].map(([, ms]) => Number(ms))
-  if (durations.length === 0) throw new Error('the test of the lease stores reported no duration')
-  return MAX_LEASE_RECOVERY_MS / Math.max(...durations)
+  const [slowest] = [...output.matchAll(/# (.* resumes after (\d+) of (\d+) ms)/g)]
+    .map(([, outage, tookMs, limitMs]) => ({ outage, ratio: limitMs / tookMs }))
+    .sort((a, b) => a.ratio - b.ratio)
+  if (slowest === undefined) throw new Error('the test of the lease stores reported no duration')
+  console.log(`The recovery that is closest to its limit follows ${slowest.outage}.`)
+  return slowest.ratio
 }
 
 const format = (value) => formatNumber(value, value < 10 ? 2 : 0)

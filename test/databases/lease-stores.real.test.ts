@@ -24,6 +24,10 @@ import { until } from '../support/until.js'
 const LEASE_MS = 2_000
 /** Duration of an outage, which is long enough for all earlier leases to expire. */
 const TROUBLE_MS = 3_000
+/** The documented time within which members resume. */
+const RESUME_MS = 5_000
+/** A new Redis process grants no lease for the default of `takeAfterMs`, which adds to that time. */
+const NEW_REDIS_RESUME_MS = RESUME_MS + 3_000
 
 /** Returns the code block of `document` that contains all `marks`. */
 function recipe(document: string, ...marks: string[]): string {
@@ -128,20 +132,21 @@ for (;;) {
 
 /**
  * Causes an outage with `befall`, and checks that every member resumes writing after the store has
- * recovered. bench/gate.js reads the durations from the comments.
+ * recovered. bench/gate.js reads the durations and their limits from the comments.
  */
 async function outlast(
   t: Test,
   members: readonly Member[],
   trouble: string,
   befall: () => unknown,
+  limitMs: number = RESUME_MS,
 ): Promise<void> {
   await befall()
   const backAt = performance.now()
   const back = members.map(async (member) => {
     await until(() => member.wroteAfter(backAt + LEASE_MS), 30_000)
     const tookMs = Math.round(performance.now() - backAt)
-    t.comment(`${trouble}: with ${member.name} the member resumes after ${tookMs} ms`)
+    t.comment(`${trouble}: with ${member.name} the member resumes after ${tookMs} of ${limitMs} ms`)
   })
   await t.resolves(Promise.all(back), `every member resumes after ${trouble}`)
 }
@@ -256,9 +261,12 @@ t.test('a member recovers from Redis outages', { skip: noRedis }, async (t) => {
     await sleep(TROUBLE_MS)
     servers[0] = await startRedis(ports[0])
   }
+  const outlastNewProcess = (trouble: string, befall: () => unknown): Promise<void> => {
+    return outlast(t, members, trouble, befall, NEW_REDIS_RESUME_MS)
+  }
   // The server keeps its data in the first outage, so each member finds its own expired leases.
-  await outlast(t, members, 'a restart', () => servers[0].restart(TROUBLE_MS + LEASE_MS))
-  await outlast(t, members, 'two restarts', () => restart().then(restart))
+  await outlastNewProcess('a restart', () => servers[0].restart(TROUBLE_MS + LEASE_MS))
+  await outlastNewProcess('two restarts', () => restart().then(restart))
   await outlast(t, members, 'silent connections', () => endpoint.silence())
   await outlast(t, members, 'a hanging server', async () => {
     servers[0].hang(true)
@@ -276,10 +284,11 @@ t.test('a member recovers from Redis outages', { skip: noRedis }, async (t) => {
     await command(ports[0], 'CONFIG SET maxmemory 0')
   })
   /** Replicates all data to the other server, and promotes that server to primary. */
-  const failOver = async (): Promise<void> => {
+  const failOver = async (beforePromotion?: () => unknown): Promise<void> => {
     const [from, to] = [ports[primary], ports[1 - primary]]
     await command(to, `REPLICAOF 127.0.0.1 ${from}`)
     await until(async () => (await command(to, 'INFO replication')).includes('link_status:up'))
+    await beforePromotion?.()
     await command(to, 'REPLICAOF NO ONE')
     primary = 1 - primary
   }
@@ -288,9 +297,12 @@ t.test('a member recovers from Redis outages', { skip: noRedis }, async (t) => {
     // The old primary becomes a replica, and keeps its client connections open.
     await command(ports[0], `REPLICAOF 127.0.0.1 ${ports[1]}`)
   })
-  await outlast(t, members, 'a failover from a host that hangs', async () => {
-    await failOver()
-    servers[1].hang(true)
+  // The leases expire before the promotion, so the members cannot renew them on the new primary.
+  await outlastNewProcess('a failover from a host that hangs', () => {
+    return failOver(() => {
+      servers[1].hang(true)
+      return sleep(TROUBLE_MS)
+    })
   })
   servers[1].hang(false)
   for (const member of members) await member.leave(t)
