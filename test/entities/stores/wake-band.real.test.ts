@@ -102,7 +102,9 @@ t.test('PostgreSQL', { skip: noPostgres }, async (t) => {
     )
 
   t.test('concurrent listings of different types receive their own rows', async (t) => {
-    const tables = range(25).map((n) => openDirectly(stores.pg, `type ${n}`))
+    // A store that is ten seconds old would also send a check of the primary key.
+    const store = postgresStore({ pool, timeoutMs })
+    const tables = range(25).map((n) => openDirectly(store, `type ${n}`))
     const row = { etag: 'e', data: '{}', wakeAt: NOW }
     await Promise.all(tables.map((table, n) => n % 2 && table.commit(`k${n}`, undefined, row)))
     let statements = 0
