@@ -3,7 +3,6 @@ import type { ResolverOptions } from 'node:dns'
 import { Resolver } from 'node:dns/promises'
 import {
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -14,7 +13,6 @@ import {
 } from 'node:fs'
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join as pathTo } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
@@ -31,10 +29,11 @@ import { resolveHost, srvSeeds } from '../../../lib/membership/discovery/dns.js'
 import { fileSeeds } from '../../../lib/membership/discovery/file.js'
 import { seedsOf } from '../../../lib/membership/discovery/index.js'
 import { joinCluster, type Cluster, type ClusterOptions } from '../../../lib/index.js'
+import { makeMemoryFolder } from '../../support/memory-folder.js'
 import { until } from '../../support/until.js'
 
 function directory(t: Test): string {
-  const dir = mkdtempSync(pathTo(tmpdir(), 'gyre-seeds-'))
+  const dir = makeMemoryFolder('gyre-seeds-')
   t.teardown(() => rmSync(dir, { recursive: true }))
   return dir
 }
