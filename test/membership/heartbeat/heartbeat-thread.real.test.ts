@@ -195,7 +195,8 @@ t.test(
     const { port } = splitEndpoint(bound.endpoint)
     const answered = once(prober, 'message')
     await new Promise((sent) => prober.send([packet, sum], port, '127.0.0.1', sent))
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 500)
+    // The thread responds only during the block, so the block must outlast a stall of the process.
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2_000)
     t.equal(await told, 7)
     t.ok(await answered)
   },
