@@ -261,8 +261,8 @@ t.test('redisGuard and redisLeases', { skip: noRedis }, async (t) => {
   t.test(
     'in Redis Cluster, a key that contains a closing brace needs a valid hash tag',
     async (t) => {
-      const port = await freePort()
-      const server = await startRedis(port, ['--cluster-enabled', 'yes'])
+      const flags = ['--cluster-enabled', 'yes', '--cluster-port', String(await freePort())]
+      const server = await startRedis(await freePort(), flags)
       const client = await createClient({ socket: { path: server.path, tls: false } }).connect()
       t.teardown(async () => {
         await client.close()
