@@ -134,9 +134,20 @@ t.test('postgresLeases with a real server', { skip: noPostgres }, async (t) => {
     'no member owns a slot while the database is down, and ownership resumes afterwards',
     async (t) => {
       pool.on('error', () => {})
-      const cluster = await joinCluster({ id: 'solo', bind: '127.0.0.1:0', profile: 'local' })
-      t.teardown(() => cluster.close())
       const faults: string[] = []
+      let hasStopped = false
+      // A slow response counts as an outage too, so discard those that end before the server stops.
+      const info = ({ event }: Record<string, unknown>): void => {
+        if (event === 'leases' && !hasStopped) faults.length = 0
+      }
+      const logger = { info, warn() {}, error() {} }
+      const cluster = await joinCluster({
+        id: 'solo',
+        bind: '127.0.0.1:0',
+        profile: 'local',
+        logger,
+      })
+      t.teardown(() => cluster.close())
       cluster.on('fault', (error) => void faults.push((error as GyreError).code))
       const leases = postgresLeases({ query, table: 'downtime' })
       const ring = cluster.ring('solo', { slots: 4, mode: 'lease', leases, stopAfterMs: 500 })
@@ -152,6 +163,7 @@ t.test('postgresLeases with a real server', { skip: noPostgres }, async (t) => {
       }
       await until(acts)
       await server.down()
+      hasStopped = true
       await until(async () => !(await acts()))
       // `check()` reads the clock directly, but the abort signals fire only at the ring's next
       // tick, so wait for them.
