@@ -33,7 +33,8 @@ t.test('every command reads the status from another host with the token', option
     let output = ''
     child.stdout!.on('data', (text) => {
       output += text
-      if (line.startsWith('top') && !output.endsWith('…\n')) child.kill('SIGINT')
+      // A second signal could arrive while the process is exiting and no longer has a handler.
+      if (line.startsWith('top') && !output.endsWith('…\n') && !child.killed) child.kill('SIGINT')
     })
     child.stderr!.on('data', (text) => (output += text))
     const [code] = await once(child, 'close')
