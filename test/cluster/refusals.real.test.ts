@@ -317,7 +317,7 @@ t.test('Event listeners and shutdown', async (t) => {
     const [first] = await cluster(t, 2)
     const [now, later] = [
       first.ring('now', { slots: 64 }),
-      first.ring('later', { slots: 64, batchMs: 150 }),
+      first.ring('later', { slots: 64, batchMs: 2_000 }),
     ]
     const changes: string[] = []
     for (const ring of [now, later]) {
