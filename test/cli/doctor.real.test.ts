@@ -9,6 +9,7 @@ import type { Runtime } from '../../lib/runtime/index.js'
 import { bindUdp, type Transport } from '../../lib/network/transport/index.js'
 import { FakeTerminal } from './terminal.js'
 import { componentsOf } from '../support/components.js'
+import { freePort } from '../support/free-port.js'
 import { onWindows } from '../support/systems.js'
 import { until } from '../support/until.js'
 
@@ -157,10 +158,8 @@ t.test('gyre doctor checks that other members can reach this host', async (t) =>
     unencrypted: 'allow',
   })
   const own = componentsOf(far).driver.transport.endpoint
-  const free = await bindUdp('127.0.0.1:0' as Endpoint)
-  await free.close()
-  const port = free.endpoint.split(':')[1]
-  const args = ['--seed', own, '--bind', free.endpoint]
+  const port = await freePort()
+  const args = ['--seed', own, '--bind', `127.0.0.1:${port}`]
   const open = await examine(...args)
   for (const kind of ['UDP', 'TCP']) {
     t.match(open, `ok     far can reach port ${port} of this host over ${kind}`)

@@ -3,6 +3,7 @@ import { type Member, newKey } from '../../lib/index.js'
 import { bindUdp } from '../../lib/network/transport/index.js'
 import { CheckedTransport } from '../../lib/network/transport/internal.js'
 import { decodeStream, encodeStream } from '../../lib/wire/stream-codec.js'
+import { freePort } from '../support/free-port.js'
 import { until } from '../support/until.js'
 import { once } from 'node:events'
 import { hostname } from 'node:os'
@@ -137,23 +138,19 @@ t.test('A cluster on real sockets', async (t) => {
 
 t.test('An isolated member', async (t) => {
   t.test('reports that its seeds do not respond, and joins them later', async (t) => {
-    const reserve = await bindUdp(parseEndpoint('127.0.0.1:0'))
-    const seeds = [reserve.endpoint]
-    await reserve.close()
+    const seeds = [`127.0.0.1:${await freePort()}`]
     const early = await join(t, { id: 'early', seeds })
     t.ok(early.alone)
     await once(early, 'alone')
     t.equal(early.members.length, 1)
-    const late = await join(t, { id: 'late', bind: reserve.endpoint, seeds })
+    const late = await join(t, { id: 'late', bind: seeds[0], seeds })
     t.notOk(late.alone && late.members.length > 1, 'its own address among the seeds is skipped')
     await until(() => early.members.length === 2 && late.members.length === 2)
     t.notOk(early.alone)
   })
 
   t.test('is alone after losing all peers, even if its only seed is itself', async (t) => {
-    const reserve = await bindUdp(parseEndpoint('127.0.0.1:0'))
-    const { endpoint } = reserve
-    await reserve.close()
+    const endpoint = `127.0.0.1:${await freePort()}`
     const one = await join(t, { id: 'one', bind: endpoint, seeds: [endpoint] })
     t.notOk(one.alone)
     const other = await join(t, { id: 'other', seeds: [endpoint] })
@@ -163,8 +160,10 @@ t.test('An isolated member', async (t) => {
   })
 
   t.test('is alone after losing all peers, and reconnects when a peer returns', async (t) => {
-    const [first, second] = await cluster(t, 2)
-    const { endpoint } = first.self
+    const endpoint = `127.0.0.1:${await freePort()}`
+    const first = await join(t, { id: 'm0', bind: endpoint })
+    const second = await join(t, { id: 'm1', seeds: [endpoint] })
+    await until(() => first.members.length === 2 && second.members.length === 2)
     const alone = once(second, 'alone')
     await first.close()
     await alone
@@ -204,8 +203,16 @@ t.test('Tombstones and reconnection', async (t) => {
   })
 
   t.test('a different cluster at the address of a faulty member is not merged', async (t) => {
-    const [first, second] = await cluster(t, 2, { protocol: { reconnectMs: 50 } })
-    const { endpoint } = second.self
+    const endpoint = `127.0.0.1:${await freePort()}`
+    const protocol = { reconnectMs: 50 }
+    const first = await join(t, { id: 'm0', protocol })
+    const second = await join(t, {
+      id: 'm1',
+      bind: endpoint,
+      seeds: [first.self.endpoint],
+      protocol,
+    })
+    await until(() => first.members.length === 2 && second.members.length === 2)
     await second.close()
     await until(() => first.member('m1')?.state === 'faulty')
     const other = await join(t, { id: 'm1', bind: endpoint, cluster: 'blue' })
@@ -216,9 +223,7 @@ t.test('Tombstones and reconnection', async (t) => {
   })
 
   t.test('clusters that started separately merge through their seeds', async (t) => {
-    const reserve = await bindUdp(parseEndpoint('127.0.0.1:0'))
-    const { endpoint } = reserve
-    await reserve.close()
+    const endpoint = `127.0.0.1:${await freePort()}`
     const protocol = { reconnectMs: 100 }
     const c = await join(t, { id: 'c', seeds: [endpoint], protocol })
     const d = await join(t, { id: 'd', seeds: [c.self.endpoint], protocol })
