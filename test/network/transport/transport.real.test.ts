@@ -321,7 +321,7 @@ t.test('socket errors and connections over the limit are counted', async (t) => 
   t.teardown(() => silent.forEach((one) => one.destroy()))
   let closed = 0
   for (const one of silent) one.on('close', () => void closed++)
-  await until(() => closed === 5)
+  await until(() => closed >= 5)
   t.equal(one.failures.streamsRefused, 5, 'the oldest connections are evicted')
   await until(() => closed === silent.length - Math.floor(MAX_INBOUND / 8))
   t.equal(one.failures.streamsRefused, 5, 'connections that time out are not counted as evicted')
