@@ -6,6 +6,7 @@ import { Entity, EntityTask, entities, memoryStore } from 'gyre/entities'
 import { observe } from 'gyre/observe'
 import { postgresStore } from 'gyre/postgres'
 import { startAgent } from '../support/agent.js'
+import { freePort } from '../support/free-port.js'
 import { noPostgres, startPostgres } from '../support/postgres.js'
 import { cluster } from '../support/real-cluster.js'
 import { saveScreenshot } from '../support/screenshot.js'
@@ -44,7 +45,8 @@ async function start(t, count, storeOf = () => memoryStore({ minMembers: 1 })) {
   })
   const server = observe(members[0], { tokenFile })
   t.teardown(() => server.close())
-  const url = await server.listen()
+  // One test restarts the server, and another process could take an ephemeral port meanwhile.
+  const url = await server.listen(`127.0.0.1:${await freePort()}`)
   await until(() => types.every(({ ring }) => ring.status.settled && ring.owned.length > 0))
   const page = await openPage(t, url)
   page.on('dialog', (dialog) => void dialog.accept())
