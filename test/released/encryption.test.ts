@@ -5,6 +5,7 @@ import t, { type Test } from 'tap'
 // @ts-expect-error -- The benchmarks have no type declarations.
 import { loadBuild } from '../../bench/entities/build.js'
 import { newKey } from '../../lib/index.js'
+import { freePort } from '../support/free-port.js'
 import { until } from '../support/until.js'
 import { built, nameOf, PREVIOUS_RELEASE } from './releases.js'
 
@@ -27,7 +28,9 @@ async function startCluster(
   const members: any[] = []
   for (const [index, folder] of folders.entries()) {
     const gyre = await loadBuild(folder, ['.', './entities', './hyperswarm'])
-    const options = { id: `m${index}`, bind: '127.0.0.1:0', ...optionsOf(gyre, index) }
+    // Other tests keep contacting the ephemeral ports of their dead members, which would count as drops.
+    const bind = `127.0.0.1:${await freePort()}`
+    const options = { id: `m${index}`, bind, ...optionsOf(gyre, index) }
     const cluster = await gyre.joinCluster(options)
     t.teardown(() => cluster.close())
     // A relay and a store with one host are reported as faults.
