@@ -100,6 +100,7 @@ t.test('a client that does not read its event stream does not block a handoff', 
 })
 
 t.test('a slow upload survives a handoff', async (t) => {
+  const timeoutMs = 2_000
   const all = await webNodes(
     t,
     3,
@@ -108,21 +109,20 @@ t.test('a slow upload survives a handoff', async (t) => {
       for await (const part of incoming) length += (part as Buffer).length
       response.end(`${id} ${length}`)
     },
-    { timeoutMs: 500 },
+    { timeoutMs },
   )
-  const [{ port, ring }, first] = all
+  const [{ port, ring, server }, first] = all
   const path = pathOf(ring, 'm1')
-  const answer = new Promise<IncomingMessage>((resolve) => {
-    const sending = request(
-      { port, path, method: 'PUT', headers: { 'content-length': 20 } },
-      resolve,
-    )
-    sending.write('0123456789')
-    setTimeout(() => sending.end('0123456789'), 1_500)
-  })
-  await sleep(100)
+  const sending = request({ port, path, method: 'PUT', headers: { 'content-length': 20 } })
+  const responded = once(sending, 'response') as Promise<[IncomingMessage]>
+  sending.write('0123456789')
+  await once(server, 'request')
   first.cluster.setTraits({ weight: 0 })
-  const text = (await (await answer).toArray()).join('')
+  // The upload outlasts both the handoff and the timeout.
+  await Promise.all([until(() => first.ring.owned.length === 0), sleep(timeoutMs + 100)])
+  sending.end('0123456789')
+  const [response] = await responded
+  const text = (await response.toArray()).join('')
   t.match(text, /^m[02] 20$/)
 })
 
