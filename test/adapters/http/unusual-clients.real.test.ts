@@ -122,8 +122,8 @@ t.test(
   'the timeout restarts when an owner dies, so that the next owner can be tried',
   async (t) => {
     const ring = { peers: { hasLeft: () => false, isIsolated: () => false } } as never
-    const seeking = new OwnerSearch({ ring, timeoutMs: 20, isTimeoutSet: true }, 'key')
-    await sleep(30)
+    const seeking = new OwnerSearch({ ring, timeoutMs: 2_000, isTimeoutSet: true }, 'key')
+    await sleep(2_100)
     t.equal(seeking.leftMs, 0)
     seeking.lost({ id: 'a' } as never)
     t.notOk(seeking.isExhausted)
