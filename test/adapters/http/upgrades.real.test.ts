@@ -181,7 +181,6 @@ t.test('An upgrade request', async (t) => {
       const seen = { asked: 0, made: 0, closed: 0 }
       const behind = createServer((_asked, response) => {
         seen.asked++
-        seen.made = 0
         response.on('close', () => void seen.closed++)
         const all = (function* () {
           for (; seen.made < parts; seen.made++) yield part
@@ -203,6 +202,8 @@ t.test('An upgrade request', async (t) => {
       const get = `GET ${pathOf(all[0].ring, 'm1')} HTTP/1.1\r\n`
       t.equal(await raw(all[1].port, `${get}mode: gone\r\n${upgrade}`), '')
       const stalled = async (): Promise<Socket> => {
+        // The previous response's count would look like a response that has stalled.
+        seen.made = 0
         const client = connect(all[0].port, '127.0.0.1')
         client.write(`${get}${upgrade}`)
         await until(async () => {
