@@ -39,7 +39,9 @@ for (const [handlerMs, flags] of [
         writeFileSync(`${folder}/${id}.yaml`, JSON.stringify(config))
         const post = async (key, ms) =>
           (await fetch(`http://${listen}/${key}/${ms}`, { method: 'POST' })).text()
-        return { post, ...(await startAgent(t, id, ['--config', `${folder}/${id}.yaml`, ...args])) }
+        // With the local profile, an agent that stalls for a second would be declared faulty.
+        const common = ['--profile', 'lan', '--config', `${folder}/${id}.yaml`]
+        return { post, ...(await startAgent(t, id, [...common, ...args])) }
       }
       const staying = await start('staying', [])
       const leaving = await start('leaving', ['--seed', staying.endpoint])
