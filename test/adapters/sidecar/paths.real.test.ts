@@ -118,6 +118,7 @@ t.test(
     // This agent has no reserved paths, so it forwards everything. It starts first, because it cannot
     // receive the state of a slot.
     const open = await agentOf(t, 'open', {})
+    await until(() => open.cluster.ring('web').owned.length === 16)
     const guarded = await agentOf(t, 'guarded', paths, [open.cluster.self.endpoint])
     const ring = guarded.cluster.ring('web')
     await until(() => ring.owned.length > 0 && open.cluster.ring('web').owned.length > 0)
