@@ -292,19 +292,23 @@ t.test('a member recovers from Redis outages', { skip: noRedis }, async (t) => {
     await command(to, 'REPLICAOF NO ONE')
     primary = 1 - primary
   }
-  await outlast(t, members, 'a failover', async () => {
+  await outlastNewProcess('a failover', async () => {
     await failOver()
     // The old primary becomes a replica, and keeps its client connections open.
     await command(ports[0], `REPLICAOF 127.0.0.1 ${ports[1]}`)
   })
-  // The leases expire before the promotion, so the members cannot renew them on the new primary.
-  await outlastNewProcess('a failover from a host that hangs', () => {
+  await outlastNewProcess('a failover from a host that hangs', async () => {
+    await failOver()
+    servers[1].hang(true)
+  })
+  servers[1].hang(false)
+  await outlastNewProcess('a failover that outlasts the leases', () => {
     return failOver(() => {
-      servers[1].hang(true)
+      servers[0].hang(true)
       return sleep(TROUBLE_MS)
     })
   })
-  servers[1].hang(false)
+  servers[0].hang(false)
   for (const member of members) await member.leave(t)
 })
 
