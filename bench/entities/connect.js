@@ -12,5 +12,5 @@ export function connect(gyre, { system, address }) {
   if (system !== 'redis') return [gyre.memoryStore(), () => {}]
   const client = new (require('ioredis').Redis)({ path: address })
   const evaluate = (script, keys, args) => client.eval(script, keys.length, ...keys, ...args)
-  return [gyre.redisStore({ evaluate }), () => client.quit()]
+  return [gyre.redisStore({ evaluate }), () => client.disconnect()]
 }
