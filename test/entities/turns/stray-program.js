@@ -26,6 +26,7 @@ const HANDLERS = {
 async function useGyre() {
   const { joinCluster } = await import('gyre')
   const { Entity, entities, memoryStore } = await import('gyre/entities')
+  let escaped
   class Leaky extends Entity {
     state = { count: 0 }
     async during(...args) {
@@ -34,7 +35,7 @@ async function useGyre() {
       await sleep(200)
     }
     after() {
-      void sleep(50).then(() => escape('stray'))
+      escaped = sleep(50).then(() => escape('stray'))
     }
     read() {
       return this.state.count
@@ -57,6 +58,7 @@ async function useGyre() {
     await leaky.during('earlier', 'exception').catch(() => {})
     escape('stray')
   } else await leaky.during('stray').catch(() => {})
+  await escaped
   await sleep(300)
   if (['during', 'explicit'].includes(place)) console.log(`count: ${await leaky.read()}`)
   await cluster.close()
