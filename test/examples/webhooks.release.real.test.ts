@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import pg from 'pg'
 import t, { type Test } from 'tap'
 import { type ExampleProcess, startExample, stopExample } from '../support/example-process.js'
 import { freePort } from '../support/free-port.js'
@@ -38,7 +39,7 @@ class Service {
     const headers = key === undefined ? {} : { 'idempotency-key': key }
     const init = { method, headers, body, signal: AbortSignal.timeout(40_000) }
     const response = await fetch(`http://127.0.0.1:${this.port + server}/${path}`, init)
-    return { status: response.status, text: await response.text() }
+    return { status: response.status, headers: response.headers, text: await response.text() }
   }
 
   async get(path: string): Promise<any> {
@@ -146,6 +147,50 @@ t.test('an endpoint that keeps rejecting events waits until it is registered aga
   await service.request('PUT', 'acme/endpoints/shop', '/new')
   await until(() => receiver.requests.length === 7)
   t.equal(receiver.requests.map(({ body }) => body).join(''), '1234456')
+})
+
+t.test('an overloaded service responds with 503', { skip: noPostgres }, async (t) => {
+  const database = await startPostgres()
+  t.teardown(() => database.stop())
+  const receiver = await startReceiver(t)
+  const service = await Service.start(t, ['--database', database.url, '--receiver', receiver.url])
+  // The calls of one key share their commits, so only many tenants can overload the table.
+  const tenants = Array.from({ length: 500 }, (_, n) => `tenant-${n}`)
+  for (const tenant of tenants) await service.request('PUT', `${tenant}/endpoints/shop`, '/shop')
+  const client = new pg.Client(database.url)
+  await client.connect()
+  t.teardown(() => client.end())
+  await client.query(`CREATE FUNCTION slowly() RETURNS trigger AS $$ BEGIN
+      PERFORM pg_advisory_xact_lock(1), pg_sleep(0.02);
+      RETURN NEW;
+    END $$ LANGUAGE plpgsql;
+    CREATE TRIGGER slowly BEFORE INSERT OR UPDATE ON gyre_entities
+      FOR EACH ROW EXECUTE FUNCTION slowly()`)
+  // The table accepts 50 rows per second, and the clients offer up to 200 events.
+  const pending = []
+  let refusals = 0
+  for (let n = 0; n < 4_000; n++, await sleep(5)) {
+    if (refusals >= 20) break
+    const path = `${tenants[n % tenants.length]}/events`
+    const posted = service.request('POST', path, `${n}`, `${n}`, n % 3).then((response) => {
+      if (response.status === 503) refusals++
+      return { ...response, body: `${n}` }
+    })
+    pending.push(posted)
+  }
+  await client.query(
+    `CREATE OR REPLACE FUNCTION slowly() RETURNS trigger AS 'BEGIN RETURN NEW; END' LANGUAGE plpgsql`,
+  )
+  const responses = await Promise.all(pending)
+  const having = (code: number) => responses.filter(({ status }) => status === code)
+  const [accepted, refused, undecided] = [having(202), having(503), having(504)]
+  t.ok(accepted.length > 0 && refused.length > 0, `${refused.length} of ${pending.length} refused`)
+  t.equal(accepted.length + refused.length + undecided.length, responses.length)
+  t.ok([...refused, ...undecided].every(({ headers }) => headers.has('retry-after')))
+  const hasArrived = ({ body }) => receiver.requests.some((request) => request.body === body)
+  await until(() => accepted.every(hasArrived), 120_000)
+  await sleep(1_000)
+  t.same(refused.filter(hasArrived), [], 'no refused event arrives')
 })
 
 /** Publishes each event twice during the faults, and requires that every accepted event arrives in order. */
