@@ -116,10 +116,7 @@ export class RingCallbackMonitor {
     )
   }
 
-  /**
-   * Wraps the methods by which a program registers its callbacks. The deprecated `handler` and `close` call
-   * `handle` and `leave` on the same object, so they are intercepted too.
-   */
+  /** Wraps the methods by which a program registers its callbacks. */
   watch(ring: ClusterRing): void {
     intercept(ring, 'carry', (carry, carrier) => {
       const remove = carry(wrapCarrier(carrier, (...call) => this.hook(...call)))
