@@ -1,2 +1,2 @@
 /** The package version. It is repeated here because package.json is not available in a bundle. */
-export const VERSION = '0.10.0'
+export const VERSION = '0.11.0'
