@@ -86,7 +86,7 @@ async function measureWorkload(subjects, title, load) {
       current: median(current),
       previous: median(previous),
       ratio: median(current.map((value, round) => value / previous[round])),
-      maxRatio: load.maxRatios?.[cost] ?? load.maxRatio ?? MAX_RATIO,
+      maxRatio: load.maxRatios?.[cost] ?? MAX_RATIO,
     }
   })
 }

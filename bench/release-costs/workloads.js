@@ -1,7 +1,5 @@
 /** No cost may exceed that of the previous release by more than this ratio. */
 export const MAX_RATIO = 1.1
-/** A turn lists a nested write in its own record first, whereas release 0.9.0 only verifies that record. */
-const NESTED_WRITE = { maxRatio: 1.75 }
 
 /** The costs of one operation. A service without a database has only the first three. */
 export const COSTS = {
@@ -59,8 +57,8 @@ export const SERVICES = [
     keys: 10_000,
     warmUp: { callers: 63, count: 15_000 },
     workloads: {
-      'Nested write, 3 callers': { callers: 3, count: 60, pauseMs: 1, ...NESTED_WRITE },
-      'Nested write, 63 callers': { callers: 63, count: 504, ...NESTED_WRITE },
+      'Nested write, 3 callers': { callers: 3, count: 60, pauseMs: 1 },
+      'Nested write, 63 callers': { callers: 63, count: 504 },
     },
   },
   {
@@ -140,8 +138,8 @@ export const SERVICES = [
     keys: 1_000,
     warmUp: { callers: 63, count: 6_000 },
     workloads: {
-      'Nested write on PostgreSQL, 3 callers': { callers: 3, count: 30, ...NESTED_WRITE },
-      'Nested write on PostgreSQL, 63 callers': { callers: 63, count: 252, ...NESTED_WRITE },
+      'Nested write on PostgreSQL, 3 callers': { callers: 3, count: 30 },
+      'Nested write on PostgreSQL, 63 callers': { callers: 63, count: 252 },
     },
   },
   {

@@ -112,7 +112,7 @@ export class ScheduleEntity extends Entity<ScheduleEnv> {
     return unfinished[0]
   }
 
-  /** Queues a failed run again. Release 0.9.0 passes no `idsAt`, and renews no call id. */
+  /** Queues a failed run again. A message that release 0.9.0 has stored has no `idsAt`. */
   repeat(dueAt: number, idsAt: number = dueAt): void {
     const { state } = this
     // A task that has not begun would take this run without its `idsAt`.

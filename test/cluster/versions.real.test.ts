@@ -7,12 +7,12 @@ import { systemRuntime } from '../../lib/runtime/index.js'
 import { bindUdp } from '../../lib/network/transport/index.js'
 import { CheckedTransport } from '../../lib/network/transport/internal.js'
 import { splitEndpoint } from '../../lib/base/endpoint.js'
-import { speaksVersion1 } from '../../lib/base/wire-version.js'
 import { until } from '../support/until.js'
 
 // Tests a rolling upgrade to a later wire protocol version. See docs/internals/protocol.md.
 
 const PREVIOUS: WireVersions = { least: 1, most: 1 }
+const CURRENT: WireVersions = { least: 1, most: 2 }
 const LATER: WireVersions = { least: 2, most: 3 }
 
 async function join(t: Test, versions: WireVersions, options: ClusterOptions): Promise<Cluster> {
@@ -28,7 +28,7 @@ t.test(
     const first = await join(t, PREVIOUS, { id: 'a' })
     const seeds = [first.self.endpoint]
     const second = await join(t, PREVIOUS, { id: 'b', seeds })
-    const early = await join(t, WIRE_VERSIONS, { id: 'c', seeds })
+    const early = await join(t, CURRENT, { id: 'c', seeds })
     const all = [first, second, early]
     for (const one of all) one.handle('hi', ({ from }) => Buffer.from(`${from}, ${one.id}`))
     await until(() => all.every(({ members }) => members.length === 3))
@@ -36,10 +36,6 @@ t.test(
       all.map(({ wireVersion }) => wireVersion),
       [1, 1, 1],
       'the oldest member determines the version',
-    )
-    t.same(
-      ['a', 'c', 'unknown'].map((id) => speaksVersion1(early.member(id))),
-      [true, false, true],
     )
     t.equal(String(await early.request('a', 'hi', Buffer.alloc(0))), 'c, a')
     t.equal(String(await first.request('c', 'hi', Buffer.alloc(0))), 'a, c')
@@ -55,13 +51,21 @@ t.test(
     })
     await second.leave()
     await first.leave()
-    const again = await join(t, WIRE_VERSIONS, { id: 'a', seeds: [early.self.endpoint] })
+    const again = await join(t, CURRENT, { id: 'a', seeds: [early.self.endpoint] })
     await until(() => again.wireVersion === 2 && early.wireVersion === 2)
     const latest = await join(t, LATER, { id: 'd', seeds: [early.self.endpoint] })
     await until(() => latest.members.length === 3)
     t.equal(latest.wireVersion, 2)
   },
 )
+
+t.test('a member of wire version 1 is refused', async (t) => {
+  const current = await join(t, WIRE_VERSIONS, { id: 'a' })
+  await t.rejects(join(t, PREVIOUS, { id: 'b', seeds: [current.self.endpoint] }), {
+    code: 'JOIN_REFUSED',
+    message: /VERSION_MISMATCH/,
+  })
+})
 
 t.test('messages and fields from a later version are skipped', async (t) => {
   const one = await join(t, PREVIOUS, { id: 'a' })
