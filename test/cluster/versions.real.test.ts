@@ -7,6 +7,7 @@ import { systemRuntime } from '../../lib/runtime/index.js'
 import { bindUdp } from '../../lib/network/transport/index.js'
 import { CheckedTransport } from '../../lib/network/transport/internal.js'
 import { splitEndpoint } from '../../lib/base/endpoint.js'
+import { speaksVersion2 } from '../../lib/base/wire-version.js'
 import { until } from '../support/until.js'
 
 // Tests a rolling upgrade to a later wire protocol version. See docs/internals/protocol.md.
@@ -59,12 +60,19 @@ t.test(
   },
 )
 
-t.test('a member of wire version 1 is refused', async (t) => {
+t.test('this release accepts wire version 2, and refuses version 1', async (t) => {
   const current = await join(t, WIRE_VERSIONS, { id: 'a' })
+  t.equal(current.wireVersion, 3)
   await t.rejects(join(t, PREVIOUS, { id: 'b', seeds: [current.self.endpoint] }), {
     code: 'JOIN_REFUSED',
     message: /VERSION_MISMATCH/,
   })
+  await join(t, CURRENT, { id: 'c', seeds: [current.self.endpoint] })
+  await until(() => current.wireVersion === 2)
+  t.same(
+    current.members.filter(speaksVersion2).map(({ id }) => id),
+    ['c'],
+  )
 })
 
 t.test('messages and fields from a later version are skipped', async (t) => {
