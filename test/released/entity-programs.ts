@@ -18,7 +18,8 @@ import {
   readMeters,
 } from './meters.js'
 import { fillOrders, openOrders, ORDER_CONTENTS, readOrders } from './orders.js'
-import { hasCallIds, hasLogs, hasRunners } from './releases.js'
+import { fillParcels, openParcels, PARCEL_CONTENTS, readParcels } from './parcels.js'
+import { hasCallIds, hasLogs, hasQueues, hasRunners } from './releases.js'
 
 // Programs that use entities, and that run with any build. record.ts runs them with a release to
 // record its fixtures, and entities.test.ts runs them against those fixtures.
@@ -63,6 +64,8 @@ export interface Bank {
   readonly orders: any
   /** Undefined if the release has no call ids. */
   readonly meters: any
+  /** The types `parcels` and `depots`. Undefined if the release has no queues. */
+  readonly post: any
   /** The runs of the schedule. Undefined if the release has no schedules, or the entities come from an export. */
   readonly dueTimes: number[] | undefined
 }
@@ -128,10 +131,11 @@ export async function withBank<T>(
   const diaries = hasLogs(commit) ? openDiaries(gyre, cluster, store, mayFinish) : undefined
   const orders = hasRunners(commit) ? openOrders(gyre, cluster, store, mayFinish) : undefined
   const meters = hasCallIds(commit) ? openMeters(gyre, cluster, store) : undefined
+  const post = hasQueues(commit) ? openParcels(gyre, cluster, store, mayFinish) : undefined
   const hasSchedule = hasCallIds(commit) && createStore !== inMemory
   const dueTimes = hasSchedule ? openSchedule(gyre, cluster, store, mayFinish) : undefined
   try {
-    return await use({ gyre, cluster, accounts, tallies, diaries, orders, meters, dueTimes })
+    return await use({ gyre, cluster, accounts, tallies, diaries, orders, meters, post, dueTimes })
   } finally {
     await cluster.close()
   }
@@ -139,7 +143,7 @@ export async function withBank<T>(
 
 /** Creates records with every optional member of the format. */
 export async function fillBank(bank: Bank): Promise<void> {
-  const { accounts, tallies, diaries, orders, meters, dueTimes } = bank
+  const { accounts, tallies, diaries, orders, meters, post, dueTimes } = bank
   for (const [at, key] of KEYS.entries()) await accounts.get(key).deposit(at + 1)
   await accounts.get('payer').deposit(50)
   await accounts.get('payer').pay('payee', 20)
@@ -151,6 +155,7 @@ export async function fillBank(bank: Bank): Promise<void> {
   if (diaries !== undefined) await fillDiaries(diaries)
   if (orders !== undefined) await fillOrders(orders)
   if (meters !== undefined) await fillMeters(meters)
+  if (post !== undefined) await fillParcels(post)
   if (dueTimes !== undefined) await fillSchedule(dueTimes, meters)
 }
 
@@ -171,13 +176,14 @@ export function contentsOf(commit: string): object {
     diaries: hasLogs(commit) ? DIARY_CONTENTS : undefined,
     orders: hasRunners(commit) ? ORDER_CONTENTS : undefined,
     meters: hasCallIds(commit) ? METER_CONTENTS : undefined,
+    post: hasQueues(commit) ? PARCEL_CONTENTS : undefined,
     hasLostSchedule: false,
   }
 }
 
 /** Waits for the stored message and the overdue alarm, and then reads and changes the entities. */
 export async function readBank(bank: Bank): Promise<object> {
-  const { accounts, tallies, diaries, orders, meters, dueTimes } = bank
+  const { accounts, tallies, diaries, orders, meters, post, dueTimes } = bank
   const read = (key: string): Promise<any> => accounts.get(key).read()
   // Nothing has called the payer yet, so only its stored wake time can deliver the message.
   await until(async () => (await read('payee')).balance > 0 && (await read('overdue')).balance > 0)
@@ -192,6 +198,7 @@ export async function readBank(bank: Bank): Promise<object> {
     diaries: diaries && (await readDiaries(diaries)),
     orders: orders && (await readOrders(orders)),
     meters: meters && (await readMeters(meters)),
+    post: post && (await readParcels(post)),
     hasLostSchedule: dueTimes !== undefined && !(await isScheduleResumed(dueTimes, meters)),
   }
 }
@@ -210,8 +217,9 @@ export async function runOnSqlite(
 const exportOf = (folder: string, type: string): string => join(folder, `${type}.jsonl`)
 
 const typesOf = (bank: Bank): string[] => {
-  return (['accounts', 'tallies', 'diaries', 'orders', 'meters'] as const).filter(
-    (type) => bank[type],
+  const types = { ...bank, ...bank.post }
+  return ['accounts', 'tallies', 'diaries', 'orders', 'meters', 'parcels', 'depots'].filter(
+    (type) => types[type],
   )
 }
 

@@ -3,7 +3,7 @@ import t from 'tap'
 import { CURRENT_BUILD, loadBuild } from '../../bench/entities/build.js'
 import { built, nameOf, PREVIOUS_RELEASE } from './releases.js'
 
-// A program that has gained a queue is rolled back while jobs wait in pages, in a log of failures and in outboxes.
+// A program is rolled back and updated again while jobs wait in pages, in a log of failures and in outboxes.
 
 const KEYS = Array.from({ length: 8 }, (_, index) => `k${index}`)
 const [JOBS, MAX_JOBS, BAD_JOB] = [40, 25, 1]
@@ -30,7 +30,7 @@ t.test(
           if (n === BAD_JOB) throw new Error('the job is bad')
         }
         const settings = { ...options, maxJobs: MAX_JOBS, retry: () => false }
-        const jobs = gyre === current ? gyre.queue(cluster, 'jobs', work, settings) : undefined
+        const jobs = gyre.queue(cluster, 'jobs', work, settings)
         class Order extends gyre.Entity {
           state = { calls: 0 }
           place(count) {
@@ -62,12 +62,15 @@ t.test(
       t.ok(
         KEYS.every((key) => before[key].length > BAD_JOB && before[key].length < JOBS - MAX_JOBS),
       )
-      await world.sleep(90_000)
+      await world.sleep(30_000)
       t.same(
         await forKeys((key) => hosts[0].orders.get(key).place(0)),
         KEYS.map(() => 2),
       )
-      t.same(ran, before, 'no job runs during the rollback')
+      t.ok(
+        KEYS.every((key) => ran[key].length > before[key].length),
+        'the jobs continue during the rollback',
+      )
 
       jobMs = 10
       await deploy(current)

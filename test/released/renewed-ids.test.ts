@@ -5,9 +5,9 @@ import { SharedStore } from '../support/accounts.js'
 import { until } from '../support/until.js'
 import { built, nameOf, PREVIOUS_RELEASE } from './releases.js'
 
-// A failed task of this build renews its call ids, which the previous release knows nothing about.
+// A failed task of this build renews its call ids, on owners of both releases.
 
-t.test(`${nameOf(PREVIOUS_RELEASE)} runs no renewal, and finds the renewed ids`, async (t) => {
+t.test(`${nameOf(PREVIOUS_RELEASE)} renews ids, and finds the renewed ids`, async (t) => {
   const [store, seeds, runs] = [new SharedStore(), [] as string[], [] as string[]]
   const join = async (folder: string) => {
     const gyre = await loadBuild(folder)
@@ -49,8 +49,8 @@ t.test(`${nameOf(PREVIOUS_RELEASE)} runs no renewal, and finds the renewed ids`,
   const dataOf = (key: string): string => store.rows('wallets').get(key).data
   t.same(
     billers.map((key) => Number(/"idsAt":(\d+)/.exec(dataOf(key))[1]) > Date.now()),
-    [false, true],
-    'only the id on the new owner has been renewed',
+    [true, true],
+    'the ids on both owners have been renewed',
   )
   await current.cluster.leave()
   t.same(await Promise.all(billers.map(keptBy)), [true, true])
