@@ -139,6 +139,12 @@ export function entityService(gyre, program, world, recorder) {
     recorder.finish('schedule', dueAt, Date.now() - dueAt)
   }
 
+  async function runJob({ id, addedAt }) {
+    recorder.effect('job', id)
+    await sleep(program.waitMs)
+    recorder.finish('job', id, world.now - addedAt)
+  }
+
   async function watch(front, key) {
     for await (const message of await front.watch(key)) {
       const [id, sentAt] = JSON.parse(message)
@@ -161,6 +167,10 @@ export function entityService(gyre, program, world, recorder) {
         const store = storeOf(node) ?? gyre.memoryStore()
         gyre.schedule(cluster, 'report', '*/5 * * * * *', runSchedule, { store })
       }
+      if (program.usesQueue) {
+        const options = isHost ? { store: storeOf(node) ?? gyre.memoryStore() } : { host: false }
+        env.jobs = gyre.queue(cluster, 'jobs', isHost ? runJob : undefined, { ...options, ring })
+      }
       return env
     },
 
@@ -175,10 +185,13 @@ export function entityService(gyre, program, world, recorder) {
       }
     },
 
-    request({ front }, index) {
+    request({ front, jobs }, index) {
       const [key, method] = targetOf(index)
       const id = `c${index}`
-      const entity = front.get(key, program.usesCallIds && { callId: id })
+      const options = program.usesCallIds && { callId: id }
+      if (jobs && index % 3 === 0)
+        return ['add', jobs.get(key, options).add({ id, addedAt: world.now })]
+      const entity = front.get(key, options)
       return [method, ledger.acknowledge(id, entity.perform(method, id))]
     },
 

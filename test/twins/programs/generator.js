@@ -70,6 +70,11 @@ const DURABLE_WORK = {
   usesSchedule: rarely(undefined, true),
 }
 
+const QUEUES = {
+  /** Whether every third request adds a job to a queue instead of calling an entity. */
+  usesQueue: [undefined, true],
+}
+
 /** Work that lasts much longer than the other requests of its ring, and what makes a handoff beside it hard. */
 const MIXED_WORK = {
   /** The duration of the requests on a second route, which ignore `own.moving`. */
@@ -93,6 +98,7 @@ const FIRST_NUMBERS = [
   [501, RESILIENCE],
   [601, DURABLE_WORK],
   [601, MIXED_WORK],
+  [701, QUEUES],
 ]
 
 export const INGREDIENTS = {
@@ -100,6 +106,7 @@ export const INGREDIENTS = {
     ...COMMON,
     ...DEPLOYMENT,
     ...DURABLE_WORK,
+    ...QUEUES,
     crashProbation: RESILIENCE.crashProbation,
     // The store "full" is a memory store that is filled before the load begins.
     store: ['database', 'slow', 'slow', 'custom', 'wrapped', 'memory', 'full', 'full', 'full'],
@@ -323,6 +330,7 @@ export const COMPOSED = Object.fromEntries([
       usesSchedule: true,
     }),
   ],
+  ['queued-work', composeWriter(['write'], { event: 'kill', load: 'sparse', usesQueue: true })],
   ['withdrawal', compose('ring', { event: 'lostLeaseStore', load: 'lasting', mode: 'lease' })],
   [
     'withdrawal-carry',
