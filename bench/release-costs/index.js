@@ -86,7 +86,7 @@ async function measureWorkload(subjects, title, load) {
       current: median(current),
       previous: median(previous),
       ratio: median(current.map((value, round) => value / previous[round])),
-      maxRatio: load.maxRatios?.[cost] ?? MAX_RATIO,
+      maxRatio: MAX_RATIO,
     }
   })
 }
@@ -94,10 +94,7 @@ async function measureWorkload(subjects, title, load) {
 async function measureService(service, builds, server) {
   const subjects = builds.map((build) => new Subject(build, service.flags))
   try {
-    const kinds = [service.kind, service.releaseKind ?? service.kind]
-    await Promise.all(
-      subjects.map((subject, at) => subject.start({ ...service, kind: kinds[at] }, server)),
-    )
+    await Promise.all(subjects.map((subject) => subject.start(service, server)))
     const results = []
     for (const [title, load] of Object.entries(service.workloads)) {
       results.push(...(await measureWorkload(subjects, title, load)))

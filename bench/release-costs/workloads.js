@@ -35,8 +35,7 @@ function documents(title, service, load) {
 /**
  * The services that the gate measures. `kind` names an entity class in member.js. A load has `callers`
  * that together make `count` calls, and a round should take about 50 ms. `warmUp` must be long enough
- * for V8 to optimise the code. `flags` are further options of Node.js. If the release lacks a feature, it runs
- * `releaseKind` instead, and the load's `maxRatios` limit each cost relative to that kind.
+ * for V8 to optimise the code. `flags` are further options of Node.js.
  */
 export const SERVICES = [
   {
@@ -88,16 +87,10 @@ export const SERVICES = [
   {
     group: 'steady',
     kind: 'queue',
-    releaseKind: 'jobs',
     keys: 100,
     warmUp: { callers: 63, count: 12_000 },
     workloads: {
-      'Job of a queue, beside a task': {
-        callers: 63,
-        count: 1_008,
-        // The measured ratios are 1.04 to 1.14, 2.46 and 1.19. A queue also replicates the tail of its log.
-        maxRatios: { cpuMicros: 1.25, sentBytes: 2.6, allocatedBytes: 1.25 },
-      },
+      'Job of a queue': { callers: 63, count: 1_008 },
     },
   },
   documents('Read of 500 kB', { shapes: ['rows'] }, { maxValues: { cpuPerBaseline: 1.1 } }),
