@@ -21,9 +21,9 @@ export interface Token {
  * produce a different run than in the last release. Old tokens are then rejected. `npm run
  * released` detects such changes.
  */
-const VERSION = 14
+const VERSION = 15
 /** Scenarios have given the same runs since this version. Increase it too if one of them changes. */
-const MIN_SCENARIO_VERSION = 14
+const MIN_SCENARIO_VERSION = 15
 const PREFIX = 'gyre'
 
 /**
