@@ -1,4 +1,5 @@
 import { type Socket, connect, isIP } from 'node:net'
+import { resetSelfConnection } from '../../network/transport/internal.js'
 
 /** The interval between two checks of a path, and therefore the timeout of a probe. */
 export const CHECK_MS = 2_000
@@ -48,7 +49,10 @@ export class PathMonitor {
     // An outage of DNS does not affect open connections.
     this.isDialling = isIP(host) !== 0
     probe.on('lookup', (error) => void (this.isDialling = !error))
-    probe.on('connect', () => this.close())
+    probe.on('connect', () => {
+      resetSelfConnection(probe)
+      this.close()
+    })
     probe.on('error', ({ code }: NodeJS.ErrnoException) => UNREACHABLE.has(code) || this.close())
   }
 }
