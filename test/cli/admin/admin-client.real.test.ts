@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
-import { createServer } from 'node:http'
+import { createServer, setGlobalProxyFromEnv } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { promisify } from 'node:util'
 import { setFlagsFromString } from 'node:v8'
@@ -41,6 +41,25 @@ t.test('a response that never ends times out after a garbage collection', async 
   for (const path of ['status', 'rejected']) {
     await t.rejects(client.get(path), { code: 'UNREACHABLE', message: /abort/ }, path)
   }
+})
+
+t.test("a request for this machine bypasses the environment's proxy", async (t) => {
+  const [server, proxy] = [createServer((_, response) => response.end('gyre_up 1')), createServer()]
+  let captured = 0
+  proxy.on('connection', () => captured++)
+  proxy.on('connect', (_request, socket) => socket.end('HTTP/1.1 502 Bad Gateway\r\n\r\n'))
+  proxy.on('request', (_request, response) => response.writeHead(302).end())
+  for (const one of [server, proxy]) {
+    await once(one.listen(0, '127.0.0.1'), 'listening')
+    t.teardown(() => one.close().closeAllConnections())
+  }
+  t.teardown(setGlobalProxyFromEnv({ HTTP_PROXY: `http://127.0.0.1:${proxy.address().port}` }))
+  const metricsOf = (host) => new AdminClient({ url: `${host}:${server.address().port}` }).metrics()
+  for (const host of ['127.0.0.1', 'localhost', 'http://127.0.0.1'])
+    t.equal(await metricsOf(host), 'gyre_up 1', host)
+  t.equal(captured, 0)
+  await t.rejects(metricsOf('member.invalid'), { code: 'UNREACHABLE' })
+  t.equal(captured, 1, 'a request for another host uses the proxy')
 })
 
 t.test('a server that closes every connection immediately causes an error', async (t) => {

@@ -1,6 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { once } from 'node:events'
+import { setGlobalProxyFromEnv } from 'node:http'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -73,6 +74,10 @@ t.test('Kubernetes discovery', async (t) => {
       })
       const path = '/apis/discovery.k8s.io/v1/namespaces/shop/endpointslices'
       t.same(asked, [`Bearer secret ${path}?labelSelector=kubernetes.io%2Fservice-name%3Dweb`])
+      // The API server is not a proxy, so a request that used it as one would fail.
+      const restore = setGlobalProxyFromEnv({ HTTPS_PROXY: `http://127.0.0.1:${port}` })
+      const direct = await kubernetesSeeds('web:7946', account).find().finally(restore)
+      t.same(direct.failures, [], "the request bypasses the environment's proxy")
       const { failures } = await kubernetesSeeds('secret/web:7946', account).find()
       t.match(failures, [
         {
