@@ -31,7 +31,14 @@ spec:
   template:
     metadata:
       labels: { app: gyre }
-      annotations: { prometheus.io/scrape: 'true', prometheus.io/port: '9700' }
+      annotations:
+        prometheus.io/scrape: 'true'
+        prometheus.io/port: '9700'
+        # Keep the cluster port out of a service mesh, whose proxy would delay the detection of a crash.
+        traffic.sidecar.istio.io/excludeInboundPorts: '7946'
+        traffic.sidecar.istio.io/excludeOutboundPorts: '7946'
+        config.linkerd.io/skip-inbound-ports: '7946'
+        config.linkerd.io/skip-outbound-ports: '7946'
     spec:
       # The grace period must be longer than the notice period (--notice) plus a graceful shutdown (leaveMs,
       # 25 seconds by default).
