@@ -10,7 +10,7 @@ import { raw } from '../../support/raw.js'
 import { until } from '../../support/until.js'
 import { pathOf, webNodes } from '../../support/web-nodes.js'
 
-// gyre serves a server's first offer of HTTP/2, and the server itself declines the later offers.
+// gyre serves a server's first offer of HTTP/2 or TLS, and the server itself declines the later offers.
 
 const OFFER = { connection: 'Upgrade, HTTP2-Settings', upgrade: 'h2c', 'http2-settings': 'AAM' }
 const LARGE = 'x'.repeat(8_000_000)
@@ -62,6 +62,22 @@ for (const [name, [body, headers, write]] of Object.entries(BODIES)) {
     }
   })
 }
+
+t.test('only an offer of other ways to carry HTTP is served as an ordinary request', async (t) => {
+  const upgrade = (_asked, socket) =>
+    void socket.end('HTTP/1.1 403 Forbidden\r\ncontent-length: 0\r\n\r\n').resume()
+  const all = await webNodes(t, 2, echo, { upgrade })
+  const statuses = {
+    200: ['TLS/1.2', 'tls', 'TLS/1.3, TLS/1.2,HTTP/1.1', 'HTTP/2.0', 'H2C', 'h2', 'h2c, TLS/1.0'],
+    403: ['websocket', 'h2c, websocket', 'SPDY/3.1', 'tcp', 'https-tunnel'],
+  }
+  for (const [status, protocols] of Object.entries(statuses)) {
+    for (const [protocol, { port }] of protocols.flatMap((one) => all.map((to) => [one, to]))) {
+      const head = headOf(pathOf(all[0].ring, 'm0'), protocol, 'connection: close')
+      t.match(await raw(port, head), `HTTP/1.1 ${status}`, protocol)
+    }
+  }
+})
 
 t.test("Express parses an offer's body", async (t) => {
   const app = express().use(express.text({ type: () => true, limit: Infinity }))

@@ -1,8 +1,8 @@
 import { type IncomingMessage, type Server, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 
-// Some clients, such as Java's HttpClient and `curl --http2`, offer an upgrade to cleartext HTTP/2
-// with ordinary requests. gyre declines the offer, and the request is served with HTTP/1.1.
+// Some clients offer an upgrade with ordinary requests: Java's HttpClient and `curl --http2` to HTTP/2,
+// and Apache HttpClient to TLS (RFC 2817). gyre declines the offer, and the request is served with HTTP/1.1.
 
 interface UpgradingServer extends Server {
   shouldUpgradeCallback: (request: IncomingMessage) => boolean
@@ -17,8 +17,10 @@ interface HttpSocket extends Socket {
 const IS_NODE = !('bun' in process.versions || 'deno' in process.versions)
 const decliningServers = new WeakSet<Server>()
 
-export function offersHttp2({ headers }: IncomingMessage): boolean {
-  return headers.upgrade?.toLowerCase() === 'h2c'
+/** Returns whether every offered protocol is only another way to carry the same HTTP request. */
+export function isOptionalOffer({ headers }: IncomingMessage): boolean {
+  const protocols = headers.upgrade?.match(/[^\s,]+/g)
+  return protocols?.every((protocol) => /^(h2c?|http|tls)(\/|$)/i.test(protocol)) ?? false
 }
 
 /**
@@ -44,7 +46,7 @@ function declineLaterOffers(server: UpgradingServer): void {
   decliningServers.add(server)
   const { shouldUpgradeCallback } = server
   server.shouldUpgradeCallback = (request) =>
-    !offersHttp2(request) && shouldUpgradeCallback.call(server, request)
+    !isOptionalOffer(request) && shouldUpgradeCallback.call(server, request)
 }
 
 /** The server parses no further request on this connection, so the response is the last. */
