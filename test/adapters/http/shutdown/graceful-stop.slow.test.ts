@@ -81,6 +81,27 @@ test('a server that starts listening after the signal is closed', async (t, { cl
   t.notOk(server.listening)
 })
 
+test('a server that has never listened is reported', async (t, { cluster, server }) => {
+  const faults = []
+  cluster.on('fault', (error) => faults.push(error))
+  await gracefulStop(cluster, [server, createServer()])()
+  t.match(faults, [{ code: 'BAD_OPTION', message: /never listened.* pass the server on which/ }])
+  t.same([faults.length, cluster.phase, server.listening], [1, 'closed', false])
+})
+
+test('a server that has closed, or is handed its connections, is not reported', async (t, {
+  cluster,
+}) => {
+  cluster.on('fault', t.error)
+  const [closed, handed] = [createServer(), createServer((_request, response) => response.end())]
+  const stop = gracefulStop(cluster, [closed, handed])
+  await once(closed.listen(8081), 'listening')
+  closed.close()
+  createTcpServer((socket) => handed.emit('connection', socket)).listen(8082)
+  t.equal((await fetch('http://node-0:8082')).status, 200)
+  await stop()
+})
+
 test('an idle connection delivers a request within idleMs', async (t, { cluster, server }) => {
   const agent = new Agent({ keepAlive: true })
   server.on('request', (_request, response) => response.end())
