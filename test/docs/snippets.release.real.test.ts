@@ -15,12 +15,13 @@ import { noRedis, startRedis } from '../support/redis.js'
 // Runs the documentation's code blocks that need real sockets, each in its own process and with its
 // own servers.
 
-const blocks = BLOCKS.filter(({ where, notRun }) => {
+const blocks = BLOCKS.filter(({ where, notRun, code }) => {
   // test/examples/examples.release.real.test.ts runs the README's program, and test/docs/tutorial.real.test.ts runs the tutorial.
   // test/deploy/node-cluster.release.real.test.ts runs the files of the PM2 page, and test/docs/web.release.real.test.ts the web guide.
-  // test/docs/simulator-guide.slow.test.ts runs the simulator guide.
+  // test/docs/simulator-guide.slow.test.ts runs the simulator guide, and test/docs/fastify.ts the form for Fastify.
   return (
     notRun === undefined &&
+    !code.includes('serverFactory') &&
     !/^(README|docs\/tutorial)|\/(pm2|web|guides\/simulator)\.md/.test(where)
   )
 })

@@ -1,6 +1,7 @@
 import { cpSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { checkFastifyForm } from '../../docs/fastify.js'
 import { run } from '../../package/consumers/project.js'
 import { isSoak } from '../../support/soak.js'
 import { installedProject } from './installed-project.js'
@@ -123,3 +124,7 @@ if (isSoak) {
     t.same(await inMonitor([SEARCH, 'monitor.sim.js']), { code: 0, text: 'none\n' })
   })
 }
+
+t.test("the manual's form for Fastify routes the WebSockets of @fastify/websocket", (t) =>
+  checkFastifyForm(t, project, { hasWebSockets: true }),
+)
