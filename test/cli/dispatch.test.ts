@@ -65,7 +65,7 @@ t.test('gyre', async (t) => {
         /^gyre: --seed: expected one seed.*; repeat the flag instead: --seed a --seed b \(/,
       ],
       [['agent', '--bind', 'nonsense'], /--bind: expected ip:port.*"nonsense" \[BAD_ENDPOINT\]/],
-      [['agent', '--seed', '7946'], /--seed: .*"7946" \[BAD_ENDPOINT\]/],
+      [['agent', '--seed', '7946'], /--seed: .*"7946"; the port is missing \[BAD_ENDPOINT\]/],
       [['agent', '--profile', 'moon'], /--profile.*"moon" \[BAD_OPTION\]/],
       [['agent', '--id', ''], /BAD_ID/],
       [['agent', '--ring', ''], /--ring: expected NAME\[:SLOTS\], got ""/],

@@ -8,6 +8,7 @@ import { attempt } from '../../base/attempt.js'
 import { type Endpoint, endpointOf, parseEndpoint, splitEndpoint } from '../../base/endpoint.js'
 import { GyreError, describeSystemError } from '../../base/error.js'
 import { type Discovery, type Found, emptyAnswer } from './discovery.js'
+import { hostSeedError } from './seed-errors.js'
 
 /** The port used for a seed that does not specify one. */
 const DEFAULT_PORT = 7_946
@@ -42,10 +43,7 @@ export function parseHost(text: string): Host {
   // The error of `parseEndpoint` would suggest that a seed cannot have a host name.
   const seed = attempt(() => splitEndpoint(parseEndpoint(text)))
   if (seed !== undefined && seed.port > 0) return { host: seed.ip, port: seed.port }
-  throw new GyreError(
-    'BAD_ENDPOINT',
-    `expected a seed with a port, such as "10.0.0.5:7946" or "api-1:7946", got ${JSON.stringify(text)}`,
-  )
+  throw hostSeedError(text)
 }
 
 /**
