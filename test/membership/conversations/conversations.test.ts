@@ -335,12 +335,13 @@ t.test('a watch that is dropped while connecting closes its connection', async (
   t.same(line.said, [])
 })
 
-t.test('watch connections are accepted up to the limit', async (t) => {
-  const { answer } = setUp()
+t.test('watch connections are accepted up to a limit that grows with the members', async (t) => {
+  const { answer, rig } = setUp()
+  const limit = 64 + rig.node.table.bound
   const watch = { watch: { target: Buffer.from('a') } }
-  const lines = Array.from({ length: 65 }, () => new HandLine())
+  const lines = Array.from({ length: limit + 1 }, () => new HandLine())
   const answerers = lines.map((line) => answer(watch, line))
-  t.equal(lines.filter(({ said }) => said.length === 1).length, 64)
+  t.equal(lines.filter(({ said }) => said.length === 1).length, limit)
   answerers[0]?.receive(0, undefined, lines[0])
   t.ok(lines[0].closed)
   t.ok(answer(watch, new HandLine()))
