@@ -111,7 +111,7 @@ const outlier = { lostProbes: 2, outages: 1, peers: 3, veto: VETO.none }
 t.test('the report never displaces other metadata', async (t) => {
   const traits = { ...NO_TRAITS, instance: '0123456789abcdef' }
   t.same(decodeTraits(encodeTraits({ ...traits, outlier })).outlier, outlier)
-  const full = { ...traits, meta: new Uint8Array(1_010) }
+  const full = { ...traits, meta: new Uint8Array(1_008) }
   t.same(encodeTraits({ ...full, outlier }), encodeTraits(full))
 })
 
