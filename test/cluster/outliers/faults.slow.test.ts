@@ -116,7 +116,9 @@ function failoverMs(prepare) {
 
 t.test('earlier outages delay a failover only if the member has kept its slots', async (t) => {
   t.ok((await failoverMs(() => {})) < 5_000)
-  t.ok((await failoverMs((ring) => ring.finalize(() => {}))) > 15_000)
+  // These hooks keep a member from yielding its slots, but do not make the slots wait for `hangMs`.
+  const hooks = { acquire() {}, release() {}, invalidate() {} }
+  t.ok((await failoverMs((ring) => ring.carry(hooks))) > 15_000)
 })
 
 // The soak runs 100 member-hours in each profile.

@@ -8,6 +8,8 @@ import { simulate, type SimulatedWorld } from '../../../sim/index.js'
 const SLOTS = 16
 const STATES = {
   carry: (ring: ClusterRing) => ring.carry({ release: () => Buffer.of(1), acquire() {} }),
+  'carry with invalidate': (ring: ClusterRing) =>
+    ring.carry({ release: () => Buffer.of(1), acquire() {}, invalidate() {} }),
   finalize: (ring: ClusterRing) => ring.finalize(() => {}),
   objects: (ring: ClusterRing) => objectsOnRing(ring, { open: () => ({}), close() {} }),
   'objects without close': (ring: ClusterRing) => objectsOnRing(ring, { open: () => ({}) }),
@@ -41,7 +43,8 @@ function play(
         cluster.on('fault', ({ code }) => void (code === 'STATE_LOST' && losers.add(index)))
         ring.on('acquire', ({ reason }) => {
           if (reason === 'failure') takeovers.getOrInsert(index, world.now - faultAt)
-          world.sleep(10).then(use)
+          // Member 1 has no clients during its fault.
+          if (index !== 1 || world.now < faultAt) world.sleep(10).then(use)
         })
       })
       return cluster
@@ -129,44 +132,65 @@ t.test('members that join during a pause wait too, after their informants have l
   t.same(result, UNHARMED)
 })
 
-for (const [how, lost, limitMs] of [
-  ['kill', [1], 500],
-  ['kill', [1, 2], 3_500],
-  ['crash', [1], 3_500],
-] as const) {
+const lose =
+  (how: 'kill' | 'crash', lost: readonly number[], watchMs: number) => (world: SimulatedWorld) => {
+    for (const index of lost) world[how](index)
+    return world.sleep(watchMs)
+  }
+
+for (const state of ['carry', 'finalize', 'objects'] as const) {
   t.test(
-    `live objects do not delay the takeover after a ${how} of ${lost.length} of 3`,
+    `with ${state}, the slots of a lost host wait for 30 s, unlike after a kill`,
     async (t) => {
-      const { takeoverMs } = await play({ state: 'objects' }, (world) => {
-        for (const index of lost) world[how](index)
-        return world.sleep(5_000)
-      })
-      t.ok(takeoverMs < limitMs, `${takeoverMs} ms`)
+      const { takeoverMs } = await play({ state }, lose('crash', [1], 33_000))
+      t.ok(takeoverMs > 30_000 && takeoverMs < 32_000, `${takeoverMs} ms`)
+      const killed = await play({ state }, lose('kill', [1], 1_000))
+      t.ok(killed.takeoverMs < 500, `${killed.takeoverMs} ms`)
     },
   )
 }
 
-t.test(
-  'live objects wait for hangMs if most hosts are lost, unless minorityWaitMs is set',
-  async (t) => {
-    const loseTwo = (world: SimulatedWorld) => (world.crash(1), world.crash(2), world.sleep(36_000))
-    const { takeoverMs } = await play({ state: 'objects' }, loseTwo)
-    t.ok(takeoverMs > 30_000 && takeoverMs < 36_000, `${takeoverMs} ms`)
-    const eager = await play({ state: 'objects', ring: { minorityWaitMs: 0 } }, loseTwo)
-    t.ok(eager.takeoverMs < 5_000, `${eager.takeoverMs} ms`)
-  },
-)
-
-for (const ms of [3_000, 12_000, 30_000]) {
-  t.test(
-    `an outage of ${ms} ms discards no live object of an heir or a healthy owner`,
-    async (t) => {
-      const { takers, losers } = await play({ state: 'objects', members: 4 }, outage(4, ms))
-      t.ok(takers.length > 0 && !takers.includes(1), `members ${takers} have taken over`)
-      t.same(losers, [1])
-    },
-  )
+const QUICK: Record<string, Setup> = {
+  'carry with invalidate': { state: 'carry with invalidate' },
+  'objects without close': { state: 'objects without close' },
+  'a short hangMs': { state: 'finalize', ring: { hangMs: 2_000 } },
+  'minorityWaitMs: 0': { state: 'objects', ring: { minorityWaitMs: 0 } },
 }
+for (const [name, setup] of Object.entries(QUICK)) {
+  t.test(`with ${name}, the slots of a lost host do not wait`, async (t) => {
+    const { takeoverMs } = await play(setup, lose('crash', [1], 5_000))
+    t.ok(takeoverMs < 3_500, `${takeoverMs} ms`)
+  })
+}
+
+t.test('live objects do not delay the takeover after a kill of 2 of 3', async (t) => {
+  const { takeoverMs } = await play({ state: 'objects' }, lose('kill', [1, 2], 5_000))
+  t.ok(takeoverMs < 3_500, `${takeoverMs} ms`)
+})
+
+t.test('a killed process whose address disappears does not count as silent', async (t) => {
+  const { takers } = await play({ state: 'carry', members: 9 }, async (world) => {
+    world.kill(1)
+    await world.sleep(1)
+    world.partition([[1], [0, 2, 3, 4, 5, 6, 7, 8, 9, 10]])
+    await world.sleep(6_000)
+  })
+  t.ok(takers.length > 0)
+})
+
+for (const state of ['carry', 'objects'] as const) {
+  for (const members of [2, 4]) {
+    t.test(`with ${state}, an outage of 25 s among ${members} loses nothing`, async (t) => {
+      t.same(await play({ state, members }, outage(members, 25_000)), UNHARMED)
+    })
+  }
+}
+
+t.test('a longer outage discards no live object of an heir or a healthy owner', async (t) => {
+  const { takers, losers } = await play({ state: 'objects', members: 4 }, outage(4, 45_000))
+  t.ok(takers.length > 1, `members ${takers} have taken over`)
+  t.same(losers, [1])
+})
 
 t.test('an owner of live objects that pauses for too long does not outbid its heir', async (t) => {
   const { takers, losers } = await play({ state: 'objects', ring: { hangMs: 3_000 } }, pause(7_500))

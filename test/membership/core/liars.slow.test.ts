@@ -26,8 +26,8 @@ const RUNS = Number(process.env.LIARS ?? rounds(4))
 const FIRST = Number(process.env.SEED ?? 1)
 const ROUNDS = rounds(40, 15)
 const LEDGER = { mode: 'majority', slots: 16, voters: HEALTHY.map((i) => `node-${i}`) } as const
-/** How long an owner that has outbid a claim yields to the next one. See `PartitionHealPolicy`. */
-const DEFEND_COOLDOWN_MS = 2_000
+/** How long an owner that has outbid a claim yields to the next one. See `ClaimReceiver.guess`. */
+const DEFEND_COOLDOWN_MS = 10_000
 const label = labelOf('gyre') >>> 0
 
 const guestOf = (world: SimulatedWorld, index: number): UserProcess => {
@@ -103,8 +103,7 @@ class Team {
   /**
    * Claims are not signed, so an owner cannot tell a forged claim from a real one. The owner outbids
    * the first claim, but must yield to a second claim during the cooldown, because two real owners
-   * would otherwise outbid each other forever. It also yields to a claim that the slot has no
-   * owner. Only these losses are allowed, and the slot must return.
+   * would otherwise outbid each other forever. Only these losses are allowed, and the slot must return.
    */
   allowForgedClaims(): void {
     for (const [i, ring] of this.rings.entries()) {
@@ -112,10 +111,9 @@ class Team {
       ring.on('invalidate', ({ slots }) => {
         for (const slot of slots) defendedAt.set(slot, this.world.now)
       })
-      ring.on('conflict', ({ slot, won, with: holder }) => {
+      ring.on('conflict', ({ slot, won }) => {
         const sinceMs = this.world.now - (defendedAt.get(slot) ?? -Infinity)
-        const mustYield = holder === undefined || sinceMs < DEFEND_COOLDOWN_MS
-        if (!won && mustYield) this.yielding[i].add(slot)
+        if (!won && sinceMs < DEFEND_COOLDOWN_MS) this.yielding[i].add(slot)
       })
     }
   }

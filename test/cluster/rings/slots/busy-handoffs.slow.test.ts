@@ -106,7 +106,7 @@ t.test('the work that invalidate has started stops together with the workers', a
     ring.carry({ ...hooks, invalidate: ({ signal }) => void signals.push(signal) })
     ring.each(stopsIn(5_000))
     const heal = world.partition([[0, 1], [2]])
-    await world.sleep(20_000)
+    await world.sleep(40_000)
     heal()
     await world.sleep(30_000)
     clusters[0].setTraits({ weight: 0 })

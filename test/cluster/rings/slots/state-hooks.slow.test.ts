@@ -124,7 +124,7 @@ t.test('the state of an owner that dies is lost', async (t) => {
     const slot = rings[0].owned[0]
     counts[0].set(slot, { k: 5 })
     world.crash(0)
-    await world.until(() => rings[1].owned.includes(slot), 10_000)
+    await world.until(() => rings[1].owned.includes(slot), 40_000)
     await rings[1].runSlot(slot, () => t.same(counts[1].get(slot), {}))
     t.equal(clusters[1].members.length, 1)
   })
@@ -140,7 +140,7 @@ t.test('a cancelled handoff restores the state', async (t) => {
     await world.until(() => counts[0].size < mine.length, 3_000)
     const gone = mine.filter((slot) => !counts[0].has(slot))
     world.crash(1)
-    await world.until(() => rings[0].owned.length === 64, 20_000)
+    await world.until(() => rings[0].owned.length === 64, 40_000)
     for (const slot of gone) await rings[0].runSlot(slot, () => {})
     const back = gone.filter((slot) => counts[0].get(slot)?.slot === slot)
     t.ok(back.length > 0, `${back.length} of ${gone.length}`)

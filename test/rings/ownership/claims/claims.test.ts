@@ -1,119 +1,8 @@
 import t from 'tap'
-import {
-  OwnershipProtocol,
-  type RingMessage,
-  type Term,
-} from '../../../../lib/rings/ownership/index.js'
+import { OwnershipProtocol, type RingMessage } from '../../../../lib/rings/ownership/index.js'
 import { simulate } from '../../../../sim/index.js'
 import { isSoak } from '../../../support/soak.js'
 import { deaf, enrolled, ONE_VOTER, rollOf, type Host } from '../helpers.js'
-
-// These tests cover what an owner does when a partition heals and a member from the other side
-// claims the same slots.
-
-function owner(others: readonly string[]) {
-  const outbid: Term[] = []
-  const lost: number[] = []
-  const host: Host = {
-    ...deaf,
-    wallMs: () => 1_800_000_000_000,
-    outbid: (_slots, term) => void outbid.push(term),
-    released: (slots) => void lost.push(...slots.map(({ slot }) => slot)),
-  }
-  const view = rollOf([enrolled('a'), ...others.map((id) => enrolled(id))])
-  const options = { ...ONE_VOTER, mode: 'available', voters: [] } as const
-  const machine = new OwnershipProtocol({
-    host,
-    work: host,
-    view,
-    id: 'a',
-    incarnation: 1,
-    slots: 16,
-    options,
-    now: 0,
-  })
-  machine.membersChanged(0)
-  for (const _ of view.change([
-    enrolled('a'),
-    ...others.map((id) => enrolled(id, { state: 'faulty' })),
-  ]));
-  machine.membersChanged(5)
-  for (let now = 10; machine.heldSlots.size === 0 && now < 1_000; now += 10) machine.tick(now)
-  const claims = (now: number): Term => {
-    const term = (machine.heldSlots.get(3)?.term ?? machine.claims.term(3)) + 5n
-    machine.receive(now, 'b', { kind: 'claims', claims: [{ holder: 'b', term, slots: [3] }] })
-    return term
-  }
-  return { machine, view, outbid, lost, claims }
-}
-
-t.test('an owner outbids a higher claim once', async (t) => {
-  const { machine, outbid, lost, claims } = owner(['b'])
-  t.equal(machine.heldSlots.size, 16)
-  const term = claims(20_000)
-  t.ok(machine.heldSlots.get(3)!.term > term)
-  t.same([outbid.length, lost], [1, []])
-  claims(21_000)
-  t.same(
-    [outbid.length, lost],
-    [1, [3]],
-    'the owner yields to a second higher claim, so that the contest ends',
-  )
-})
-
-t.test('an owner outbids a takeover that is repeated after the grace period', async (t) => {
-  const { outbid, lost, claims } = owner(['b'])
-  claims(20_000)
-  claims(22_000)
-  t.same([outbid.length, lost], [2, []])
-})
-
-t.test('a lone owner decides on a claim only when it knows the age of the holder', async (t) => {
-  for (const [since, expected] of [
-    [9, 'outbid'],
-    [1, 'released'],
-  ] as const) {
-    const events: string[] = []
-    const host: Host = {
-      ...deaf,
-      send: (to, { kind }) => void (kind === 'digest' && events.push(`digest to ${to}`)),
-      outbid: () => void events.push('outbid'),
-      released: () => void events.push('released'),
-    }
-    const self = enrolled('a', { since: 5 })
-    const view = rollOf([self])
-    const options = { ...ONE_VOTER, mode: 'available', voters: [] } as const
-    const config = { id: 'a', incarnation: 1, slots: 16, options, now: 0 }
-    const machine = new OwnershipProtocol({ host, work: host, view, ...config })
-    machine.membersChanged(0)
-    machine.receive(1, 'b', { kind: 'claims', claims: [{ holder: 'b', term: 1n, slots: [3] }] })
-    const claims = [{ holder: 'b', term: machine.claims.term(3) + 5n, slots: [3] }]
-    for (const other of [enrolled('b', { part: 'out' }), enrolled('b', { since })]) {
-      machine.receive(2, 'b', { kind: 'claims', claims })
-      for (const _ of view.change([self, other]));
-      machine.membersChanged(2)
-      t.same(events.splice(0), ['digest to b'], 'the claim is set aside and requested again')
-    }
-    machine.receive(3, 'b', { kind: 'claims', claims })
-    machine.membersChanged(4)
-    t.same(events, [expected])
-  }
-})
-
-t.test('an owner that was in the minority does not defend its slots', async (t) => {
-  const { outbid, lost, claims } = owner(['b', 'c', 'd'])
-  claims(20_000)
-  t.same([outbid.length, lost], [0, [3]])
-})
-
-t.test('an owner defends its slots again some time after it was in the minority', async (t) => {
-  const { machine, view, outbid, lost, claims } = owner(['b', 'c', 'd'])
-  for (const _ of view.change([enrolled('a'), enrolled('b'), enrolled('c')]));
-  machine.membersChanged(20_000)
-  machine.membersChanged(21_000)
-  claims(31_000)
-  t.same([outbid.length, lost], [1, []])
-})
 
 t.test('a member that returns from isolation takes no slots from the majority', async (t) => {
   await simulate({ nodes: 6, seed: 3 }, async (world) => {
@@ -228,35 +117,6 @@ t.test(
   },
 )
 
-t.test(
-  'when two members that each ran the ring alone meet, the older member keeps its slots',
-  async (t) => {
-    for (const [since, isKept] of [
-      [100, true],
-      [300, false],
-    ] as const) {
-      const { machine, view, outbid, lost, claims } = owner([])
-      machine.tick(70_000)
-      const met = [enrolled('a', { since }), enrolled('b', { since: 200 })]
-      for (const _ of view.change(met));
-      machine.membersChanged(70_100)
-      claims(70_200)
-      t.same([outbid.length, lost.length], isKept ? [1, 0] : [0, 1])
-    }
-  },
-)
-
-t.test(
-  'a member that has just started defends its slots against a member that started later',
-  async (t) => {
-    const { machine, view, outbid, lost, claims } = owner([])
-    for (const _ of view.change([enrolled('a', { since: 1 }), enrolled('b', { since: 2 })]));
-    machine.membersChanged(2_000)
-    claims(2_100)
-    t.same([outbid.length, lost], [1, []])
-  },
-)
-
 t.test('a ring bootstraps without a live member that is silent to the majority', async (t) => {
   const ids = ['a', 'b', 'c', 'd', 'e']
   const begin = (
@@ -353,7 +213,10 @@ t.test('a new member waits for the participants that its synced peer knows', asy
     const a = create('a', ['a'], () => b)
     const b: OwnershipProtocol = create('b', ['a', 'b'], () => a.machine).machine
     a.machine.membersChanged(0)
-    if (!isAllOwned) a.machine.claims.merge(0, undefined, a.machine.claims.term(0) + 1n)
+    if (!isAllOwned) {
+      a.machine.heldSlots.delete(0)
+      a.machine.claims.merge(0, undefined, a.machine.claims.term(0) + 1n)
+    }
     for (const _ of a.view.change(peerKnows.map((one) => enrolled(one))));
     let now = 0
     for (; !b.hasSyncedClaims; now += 10) {
