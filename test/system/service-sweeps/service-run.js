@@ -9,6 +9,8 @@ export class ServiceRun extends Run {
   ringConfig = { generation: 0, voters: [0, 1, 2] }
   /** Receives a member, the name of an event of its ring, and the event's slots. */
   onShare
+  /** Receives a member and the slot in which that member starts a handler or opens an object. */
+  onUse
   /** Whether a request of a member for a slot must succeed. */
   mustServe = (member, slot, _request) => this.covers(member, slot)
   /** Whether a handoff may abort and repeat an entity's turn. */

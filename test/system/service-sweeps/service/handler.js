@@ -54,6 +54,7 @@ export function handler(run) {
     local.handle = (request, own, signal) => {
       const { key, id } = request
       run.log(member, 'handles', id, `in slot ${own.slot}`)
+      run.onUse?.(member, own.slot)
       if (!request.idempotent) ledger.startOnce('request', id, member)
       const name = uses.exclusive ? `a request for "${key}"` : `request ${id}`
       return ledger.occupy(member, name, uses.stateless ? undefined : own.slot, () =>

@@ -14,6 +14,7 @@ export function liveObjects(run) {
       async open(key, { signal }) {
         const slot = member.ring.slotOf(key)
         keys.set(key, slot)
+        run.onUse?.(member, slot)
         let count = database.get(key)
         await run.work('open', signal)
         if (run.keepsState(member, slot)) ledger.verify(nameOf(key), count, member)
