@@ -22,7 +22,7 @@ async function examine(...args: string[]): Promise<string> {
 }
 
 async function join(t: Test, options: ClusterOptions = {}): Promise<Cluster> {
-  const cluster = await joinCluster({ id: 'm1', profile: 'local', ...options })
+  const cluster = await joinCluster({ id: 'm1', ...options })
   t.teardown(() => cluster.close())
   return cluster
 }

@@ -14,7 +14,7 @@ t.test("a service that reads its key file can restart during the manual's rotati
   const [keyFile, newKeyFile] = ['cluster.key', 'new.key'].map((name) => join(folder, name))
   async function start(...seeds: string[]) {
     const keys = readFileSync(keyFile, 'utf8')
-    const cluster = await joinCluster({ cluster: 'shop', profile: 'local', keys, seeds })
+    const cluster = await joinCluster({ cluster: 'shop', keys, seeds })
     t.teardown(() => cluster.close())
     return cluster
   }
@@ -55,10 +55,10 @@ t.test('the option keys accepts every form of a key file', async (t) => {
   const lines = ['\uFEFF# The keys of the shop', '', ` ${active} # active`, next]
   const texts = ['\n', '\r\n', '\r'].map((end) => lines.join(end))
   const files = [...texts, Buffer.from(texts[0]), Buffer.from(texts[1], 'utf16le')]
-  const peer = await joinCluster({ profile: 'local', keys: [next, active] })
+  const peer = await joinCluster({ keys: [next, active] })
   t.teardown(() => peer.close())
   for (const keys of [...files, [Buffer.from(active), `# next\n${next}\n`]]) {
-    const cluster = await joinCluster({ profile: 'local', keys, seeds: [peer.self.endpoint] })
+    const cluster = await joinCluster({ keys, seeds: [peer.self.endpoint] })
     t.teardown(() => cluster.close())
     await until(() => cluster.members.length > 1)
     t.equal(cluster.keys!.used, parseKey(active).id)

@@ -116,7 +116,7 @@ t.test('on a full disk, a snapshot is written into the space of the previous one
   const folder = mkdtempSync(pathTo(tmpdir(), 'gyre-full-'))
   t.teardown(() => rmSync(folder, { recursive: true, force: true }))
   const path = pathTo(folder, 'snapshot')
-  const cluster = await joinCluster({ id: 'one', snapshot: path, profile: 'local' })
+  const cluster = await joinCluster({ id: 'one', snapshot: path })
   const faults: string[] = []
   cluster.on('fault', ({ message }) => void faults.push(message))
   t.teardown(() => cluster.close())

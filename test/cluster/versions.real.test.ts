@@ -18,7 +18,7 @@ const LATER: WireVersions = { least: 2, most: 3 }
 
 async function join(t: Test, versions: WireVersions, options: ClusterOptions): Promise<Cluster> {
   const surroundings = { runtime: systemRuntime, bind: bindUdp, checksums: true, versions }
-  const cluster = await joinIn(surroundings, { profile: 'local', ...options })
+  const cluster = await joinIn(surroundings, options)
   t.teardown(() => cluster.close())
   return cluster
 }

@@ -40,6 +40,8 @@ t.test(
       agents[index] = await startAgent(t, `shop-${index}`, [
         '--cluster',
         'shop',
+        '--profile',
+        'local',
         ...places,
         ...seeds,
       ])

@@ -70,7 +70,7 @@ async function webhookArguments(t: Test): Promise<string[]> {
 }
 
 async function start(t: Test, file: string, args: readonly string[] = []): Promise<ExampleProcess> {
-  const example = await startExample(file, ['--profile', 'local', ...args])
+  const example = await startExample(file, args)
   t.teardown(() => void example.child.kill('SIGKILL'))
   return example
 }

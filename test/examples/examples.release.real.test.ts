@@ -48,7 +48,7 @@ t.test('carts: a rolling restart loses no in-memory state', async (t) => {
   t.teardown(() => all.forEach(({ child }) => child.kill('SIGKILL')))
   const start = async (): Promise<ExampleProcess> => {
     const seeds = all.flatMap(({ ready }) => ['--seed', ready.endpoint])
-    const args = ['--id', `c${all.length}`, '--profile', 'local', ...seeds]
+    const args = ['--id', `c${all.length}`, ...seeds]
     const one = await startExample('carts/server.js', args)
     all.push(one)
     return one
@@ -98,9 +98,7 @@ t.test(
   'malformed requests crash no example, and cross-origin WebSockets are rejected',
   async (t) => {
     const all = await Promise.all(
-      ['carts', 'chat', 'presence'].map((name) =>
-        startExample(`${name}/server.js`, ['--profile', 'local']),
-      ),
+      ['carts', 'chat', 'presence'].map((name) => startExample(`${name}/server.js`, [])),
     )
     t.teardown(() => all.forEach(({ child }) => child.kill('SIGKILL')))
     const [carts, ...rooms] = all.map(({ ready }) => ready.port)

@@ -77,7 +77,7 @@ t.test('gyre status --all does not call a ring settled if any member sees no own
 })
 
 t.test('the survivor of a real kill -9 knows that the process has exited', async (t) => {
-  const survivor = await join(t)
+  const survivor = await join(t, { profile: 'local' })
   const { child } = await startAgent(t, 'victim', ['--seed', survivor.self.endpoint])
   await until(() => survivor.metrics.gauges.watches === 1)
   const instance = survivor.member('victim')?.instance as string

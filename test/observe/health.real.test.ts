@@ -78,7 +78,7 @@ t.test('/healthz fails only for problems that a restart would fix', async (t) =>
 })
 
 t.test('/healthz stays healthy if another member dies or takes over the id', async (t) => {
-  const [seed, one] = await cluster(t, 2)
+  const [seed, one] = await cluster(t, 2, { profile: 'local' })
   const { get } = await observed(t, one)
   await seed.close()
   await until(async () =>

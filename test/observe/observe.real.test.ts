@@ -263,7 +263,7 @@ t.test('a client with too many event streams evicts only its own streams', sever
 })
 
 t.test('/events reports that the member is alone and that it has been superseded', async (t) => {
-  const [seed, one] = await cluster(t, 2)
+  const [seed, one] = await cluster(t, 2, { profile: 'local' })
   const { url } = await observed(t, one)
   const heard: string[] = []
   const reader = await fetch(new URL('events', url))
@@ -297,7 +297,7 @@ t.test('an event stream is disconnected if its client stops reading', async (t) 
 })
 
 t.test('a flood of large requests is shed and does not stall the member', async (t) => {
-  const all = await cluster(t, 2)
+  const all = await cluster(t, 2, { profile: 'local' })
   const rings = all.map((one) => one.ring('large', { slots: 16_384 }))
   await Promise.all(rings.map((ring) => ring.settled()))
   const { get } = await observed(t, all[0])

@@ -69,9 +69,10 @@ t.test('the status page asks a browser on another host for the token', { skip },
 })
 
 t.test('the status page explains a crash and what to do about it', { skip }, async (t) => {
-  const first = await startAgent(t, 'm0', ['--observe', '127.0.0.1:0'])
+  const profile = ['--profile', 'local']
+  const first = await startAgent(t, 'm0', [...profile, '--observe', '127.0.0.1:0'])
   const others = await Promise.all(
-    [1, 2, 3, 4].map((i) => startAgent(t, `m${i}`, ['--seed', first.endpoint])),
+    [1, 2, 3, 4].map((i) => startAgent(t, `m${i}`, [...profile, '--seed', first.endpoint])),
   )
   const page = await openPage(t, first.url)
   await page.getByText('5 members alive, no problems.').waitFor()
@@ -96,7 +97,7 @@ t.test('the status page explains a crash and what to do about it', { skip }, asy
   await page.getByText(/\d+ slots would move/).waitFor()
 
   // The new member has never seen the faulty one, which must not count as a different view.
-  await startAgent(t, 'm5', ['--seed', first.endpoint])
+  await startAgent(t, 'm5', [...profile, '--seed', first.endpoint])
   await page.getByText('m5 joined').waitFor()
   await page.getByText('All 5 responding members have the same view.').waitFor()
   others[0].child.kill('SIGKILL')

@@ -17,15 +17,14 @@ const skip = existsSync(CHROMIUM) ? false : 'needs Debian’s chromium'
 t.test('an operator pauses a schedule, and sees it in the status', { skip }, async (t) => {
   const tokenFile = join(t.testdir({ token: 'a-token-of-some-length' }), 'token')
   chmodSync(tokenFile, 0o600)
-  // With the local profile, a short stall makes a member suspect, and `gyre status` exits with code 1.
-  const members = await cluster(t, 2, { profile: 'lan' })
+  const members = await cluster(t, 2)
   const times = []
   for (const member of members) {
     const store = memoryStore()
     schedule(member, 'tick', '* * * * * *', ({ dueAt }) => times.push(dueAt), { store })
     schedule(member, 'yearly', '@yearly', String, { store })
   }
-  const options = ['--profile', 'lan', '--observe', '127.0.0.1:0', '--token-file', tokenFile]
+  const options = ['--observe', '127.0.0.1:0', '--token-file', tokenFile]
   const { url } = await startAgent(t, 'admin', [...options, '--seed', members[0].self.endpoint])
   const gyre = async (command) => {
     const terminal = new FakeTerminal()

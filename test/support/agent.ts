@@ -15,7 +15,7 @@ export interface Agent {
 
 /** Starts an agent that joins the ring "jobs", and resolves when the agent is ready. */
 export async function startAgent(t: Test, id: string, args: readonly string[]): Promise<Agent> {
-  const all = ['agent', '--json', '--id', id, '--profile', 'local', '--ring', 'jobs:256', ...args]
+  const all = ['agent', '--json', '--id', id, '--ring', 'jobs:256', ...args]
   const child = spawn(process.execPath, ['dist/lib/cli/main.js', ...all], {
     stdio: ['ignore', 'pipe', 'inherit'],
   })

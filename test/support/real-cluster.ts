@@ -5,7 +5,7 @@ import { until } from './until.js'
 // Helpers that start members on real sockets and close them when the test ends.
 
 export async function join(t: Test, options: ClusterOptions = {}): Promise<Cluster> {
-  const cluster = await joinCluster({ profile: 'local', ...options })
+  const cluster = await joinCluster(options)
   t.teardown(() => cluster.close())
   return cluster
 }

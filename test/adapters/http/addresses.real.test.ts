@@ -33,7 +33,7 @@ async function nodes(t: Test, count: number, host = '127.0.0.1'): Promise<Node[]
     const server = createServer().listen(0, '127.0.0.1')
     await once(server, 'listening')
     const seeds = all.map(({ cluster }) => cluster.self.endpoint)
-    const cluster = await joinCluster({ id: `m${i}`, bind: `${host}:0`, seeds, profile: 'local' })
+    const cluster = await joinCluster({ id: `m${i}`, bind: `${host}:0`, seeds })
     t.teardown(async () => {
       await cluster.close()
       server.close().closeAllConnections()

@@ -31,7 +31,7 @@ async function start(t: Test, receive: (node: WebNode, count: number) => boolean
       (_request, response) => {
         if (isAnswered()) response.end('done')
       },
-      { upgrade, drainMs: 100 },
+      { upgrade, drainMs: 100, profile: 'local' },
     )
     node.server.prependListener('request', ({ socket }) =>
       node.server.once('crash', () => socket.destroy()),

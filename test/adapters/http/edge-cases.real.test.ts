@@ -171,7 +171,7 @@ t.test(
     for (const length of [100, 1_000_000]) {
       const socket = connect(all[0].port, '127.0.0.1')
       socket.write(`POST ${path} HTTP/1.1\r\nhost: x\r\ncontent-length: ${length}\r\n\r\nhalf`)
-      await sleep(50)
+      await once(all[0].server, 'request')
       socket.destroy()
       await sleep(50)
     }
@@ -375,7 +375,7 @@ t.test('a slow client receives the whole of a large response', async (t) => {
 t.test(
   'fetchOnRing responds with 502 or 504 when the owner may have handled the request',
   async (t) => {
-    const all = await webNodes(t, 2, () => () => {})
+    const all = await webNodes(t, 2, () => () => {}, { profile: 'local' })
     const began: string[] = []
     const fetchers = all.map(({ ring }) => {
       return fetchOnRing(ring, { keyOf: ({ url }) => new URL(url).pathname }, ({ url }) => {

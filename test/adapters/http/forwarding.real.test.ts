@@ -199,7 +199,7 @@ ifDirect(t)?.test('a member that has left finishes its in-flight responses', asy
   let isInFlight = false
   const answer = () => async (_incoming: unknown, response: ServerResponse) => {
     isInFlight = true
-    await sleep(800)
+    await until(() => all[1].cluster.closed)
     response.end('whole')
   }
   const all = await webNodes(t, 2, answer, { drainMs: 100 })
@@ -225,7 +225,7 @@ ifDirect(t)?.test('a member that has left still forwards requests', async (t) =>
 
 t.test('a forwarded request fails with 502 once its owner is declared faulty', async (t) => {
   let received = 0
-  const all = await webNodes(t, 2, () => () => void received++)
+  const all = await webNodes(t, 2, () => () => void received++, { profile: 'local' })
   const asked = ask(all[0].port, 'POST', pathOf(all[0].ring, 'm1'), '{}')
   await until(() => received === 1)
   // The HTTP server keeps the connection open, as the kernel does for a frozen process.
@@ -237,8 +237,9 @@ t.test(
   'a handoff does not interrupt a normal response to a request that also accepts event streams',
   async (t) => {
     let isInFlight = false
-    const all = await webNodes(t, 2, () => async (_incoming, response) => {
+    const all = await webNodes(t, 2, () => async (_incoming, response, { moving }) => {
       isInFlight = true
+      await until(() => moving.aborted)
       await sleep(300)
       response.end('whole')
     })

@@ -72,9 +72,11 @@ async function throughChanges(t: Test, listener: HttpHandler, handled: Map<strin
   await sleep(200)
   open.push(await webNode(t, 'm3', open, listener))
   hear(open[3])
-  await sleep(300)
+  const isSettled = (): boolean => open.every(({ ring }) => ring.status.settled)
+  await until(() => open[3].ring.owned.length > 0 && isSettled())
+  const owned = open[1].ring.owned.length
   open[1].cluster.setTraits({ weight: 3 })
-  await sleep(300)
+  await until(() => open[1].ring.owned.length > owned && isSettled())
   const [leaving] = open.splice(0, 1)
   // Let in-flight requests finish before the member leaves, as a load balancer would.
   await sleep(50)

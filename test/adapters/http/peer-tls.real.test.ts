@@ -415,7 +415,7 @@ for (const paths of [
 
 t.test('a captured token is worthless once no live peer needs plaintext', async (t) => {
   const handler = ({ socket }, response) => response.end(socket.remoteAddress)
-  const { from, owner, ask } = await pair(t, { paths: ['port', 'tls'], handler })
+  const { from, owner, ask } = await pair(t, { paths: ['port', 'tls'], handler, profile: 'local' })
   const { port } = await tap(t, owner.ring, from.ring)
   const path = pathOf(from.ring, 'owner')
   const headers = { 'gyre-peer': owner.ring.peers.tokens.own, 'gyre-from': '192.0.2.1' }
@@ -460,7 +460,7 @@ t.test("a member with tls: 'keys' accepts no plaintext, even if a peer needs it"
 
 t.test('a configuration that cannot encrypt is rejected with its remedy', async (t) => {
   async function listenerOf(join) {
-    const cluster = await joinCluster({ profile: 'local', ...join })
+    const cluster = await joinCluster(join)
     t.teardown(() => cluster.close())
     const shared = { keyOf: () => 'k', server: { emit() {} } }
     return (ring, options) => httpOnRing(cluster.ring(ring), { ...shared, ...options })

@@ -140,10 +140,11 @@ t.test('a client that disconnects before its response closes the response', asyn
 })
 
 t.test('a malformed body does not harm the next request', async (t) => {
-  const [{ port }] = await webNodes(t, 1, echo)
+  const [{ port, server }] = await webNodes(t, 1, echo)
   const client = connect(port, '127.0.0.1')
   client.write(headOf('/', 'h2c', 'transfer-encoding: chunked'))
-  await sleep(50)
+  const [accepted] = await once(server, 'connection')
+  await until(() => accepted.bytesRead > 0)
   await once(client.end('not a chunk\r\n').resume(), 'close')
   t.match(await raw(port, 'GET / HTTP/1.0\r\n\r\n'), /^HTTP\/1.1 200/)
 })

@@ -137,7 +137,7 @@ t.test('An upgrade request', async (t) => {
     all[0].ring.owner = () => undefined
     const early = connect(all[0].port, '127.0.0.1')
     early.write(`${get}${upgrade}`)
-    await sleep(50)
+    await once(all[0].server, 'upgrade')
     early.destroy()
     await sleep(timeoutMs + 100)
     t.equal(gone, 3, 'the upgrade of a disconnected client reaches no handler')

@@ -107,7 +107,7 @@ t.test('a busy service keeps its slots for silenceMs', async (t) => {
   const all = await copies(
     t,
     async (copy, _asked, response) => {
-      if (copy === 0) while (state.isBusy) await sleep(20)
+      if (copy === 0) await until(() => !state.isBusy)
       response.end(`${copy}`)
     },
     { key: 'header x-user', health: '/healthz', silenceMs: 4_000 },

@@ -80,7 +80,6 @@ t.test(
     const { state, port: own } = await service(t)
     const path = pathTo(folder, 'gyre.yaml')
     const lines = [
-      'profile: local',
       'weight: 2',
       'ring: jobs:16',
       'events: /bin/false',
@@ -243,7 +242,7 @@ t.test('a configuration error is reported with its line and column', async (t) =
   // Without a health check, the service is assumed to be healthy.
   writeFileSync(path, `${taken} }`)
   const plain = new FakeTerminal()
-  const ended = run(['agent', '--json', '--profile', 'local', '--config', path], plain)
+  const ended = run(['agent', '--json', '--config', path], plain)
   await until(() => plain.events('serving').length > 0 && plain.events('ready').length > 0)
   plain.interrupt()
   t.equal(await ended, 0)
@@ -346,7 +345,7 @@ t.test('a slot hook succeeds when the service temporarily accepts no connections
   const [port] = await once(child.stdout, 'data')
   const others = Array.from({ length: 4 }, () => connect(Number(port), '127.0.0.1'))
   t.teardown(() => others.map((one) => one.destroy()))
-  await sleep(100)
+  await until(() => others.filter(({ connecting }) => !connecting).length >= 2)
   const server = new LocalServiceHttpClient(`http://127.0.0.1:${port}`)
   t.teardown(() => server.close())
   t.same(await server.callSlotHook('/release', { slot: 1, token: '1' }), Buffer.from('packed'))
@@ -396,7 +395,7 @@ t.test('one agent serves several local instances, and checks the health of each'
   t.teardown(() => rmSync(folder, { recursive: true }))
   const path = pathTo(folder, 'gyre.yaml')
   const urls = copies.map(({ port }) => `http://127.0.0.1:${port}`)
-  const lines = ['id: web', 'profile: local', 'service:', `  url: [${urls.join(', ')}]`]
+  const lines = ['id: web', 'service:', `  url: [${urls.join(', ')}]`]
   const more = [
     '  listen: 127.0.0.1:0',
     '  key: path 2',

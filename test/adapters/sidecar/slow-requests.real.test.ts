@@ -39,8 +39,7 @@ for (const [handlerMs, flags] of [
         writeFileSync(`${folder}/${id}.yaml`, JSON.stringify(config))
         const post = async (key, ms) =>
           (await fetch(`http://${listen}/${key}/${ms}`, { method: 'POST' })).text()
-        // With the local profile, an agent that stalls for a second would be declared faulty.
-        const common = ['--profile', 'lan', '--config', `${folder}/${id}.yaml`]
+        const common = ['--config', `${folder}/${id}.yaml`]
         return { post, ...(await startAgent(t, id, [...common, ...args])) }
       }
       const staying = await start('staying', [])

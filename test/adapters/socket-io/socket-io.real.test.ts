@@ -57,7 +57,7 @@ async function startSite(t: Test, cluster: Cluster, parser?: object): Promise<Si
 
 /** Starts three servers with one client each. A fourth member has no server. */
 async function startSites(t: Test, parser?: object): Promise<Site[]> {
-  const members = await startCluster(t, 4, { profile: 'lan' })
+  const members = await startCluster(t, 4)
   const sites = await Promise.all(members.slice(0, 3).map((member) => startSite(t, member, parser)))
   // On a loaded machine, the servers may admit clients before they have found each other.
   await until(async () => (await sites[0].io.fetchSockets()).length === sites.length)
@@ -164,7 +164,7 @@ t.test('the values that a custom parser preserves reach remote clients and retur
 })
 
 t.test('an emitter selects clients and rooms on all servers', async (t) => {
-  const members = await startCluster(t, 3, { profile: 'lan' })
+  const members = await startCluster(t, 3)
   const sites = await Promise.all(members.slice(0, 2).map((member) => startSite(t, member)))
   const [a, b] = sites
   const guest = await b.connect('/dynamic-1')
@@ -317,7 +317,7 @@ t.test('serverSideEmit reaches the other servers and collects their responses', 
 })
 
 t.test('a client of a new server receives every event after it has connected', async (t) => {
-  const [first, second] = await startCluster(t, 2, { profile: 'lan', keys: newKey() })
+  const [first, second] = await startCluster(t, 2, { keys: newKey() })
   const a = await startSite(t, first)
   await until(async () => (await a.io.of('/').adapter.serverCount()) === 1)
   // Delay the announcement of the new server, as a slow network would.

@@ -40,9 +40,12 @@ t.test(
     for (const folder of folders) mkdirSync(folder)
     // These voters cannot grant an expired lease again, so the lease must outlast a stall.
     const lease = { stopAfterMs: 6_000, takeAfterMs: 7_000 }
-    const a = await votingNode(t, 'a', voters, { dir: folders[0], lease })
+    const profile = 'local'
+    const a = await votingNode(t, 'a', voters, { dir: folders[0], lease, profile })
     const [b, c] = await Promise.all(
-      [1, 2].map((i) => votingNode(t, voters[i], voters, { dir: folders[i], seed: a, lease })),
+      [1, 2].map((i) =>
+        votingNode(t, voters[i], voters, { dir: folders[i], seed: a, lease, profile }),
+      ),
     )
     await Promise.all([a, b, c].map(({ ring }) => ring.settled()))
     const lost: string[] = []

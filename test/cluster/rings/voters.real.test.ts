@@ -11,9 +11,10 @@ const lease = { stopAfterMs: 5_000, takeAfterMs: 5_500 }
 t.test('no slot loses its owner while voters are replaced', async (t) => {
   const dir = directory(t)
   const first = ['a', 'b', 'c']
-  const a = await node(t, 'a', first, { dir, lease })
+  const profile = 'local'
+  const a = await node(t, 'a', first, { dir, lease, profile })
   const others = await Promise.all(
-    ['b', 'c', 'd'].map((id) => node(t, id, first, { dir, seed: a, lease })),
+    ['b', 'c', 'd'].map((id) => node(t, id, first, { dir, seed: a, lease, profile })),
   )
   const all = [a, ...others]
   await Promise.all(all.map(({ ring }) => ring.settled()))
@@ -29,8 +30,8 @@ t.test('no slot loses its owner while voters are replaced', async (t) => {
   await until(() => a.ring.owned.length + d.ring.owned.length === 16)
   // A member that restarts with the old voter list and a new member with the current list must both
   // end up with the current list.
-  const again = await node(t, 'c', first, { dir, seed: a, lease })
-  const fresh = await node(t, 'e', next, { dir, seed: a, lease })
+  const again = await node(t, 'c', first, { dir, seed: a, lease, profile })
+  const fresh = await node(t, 'e', next, { dir, seed: a, lease, profile })
   await until(() => [again, fresh].every(({ ring }) => String(ring.voters) === String(next)))
   await Promise.all([a, d, again, fresh].map(({ ring }) => ring.settled()))
   // The new member's list is correct from the start, even before the member learns of the change.

@@ -2,7 +2,12 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join as pathTo } from 'node:path'
 import type { Test } from 'tap'
-import { joinCluster, type Cluster, type ClusterRing } from '../../../lib/index.js'
+import {
+  joinCluster,
+  type Cluster,
+  type ClusterRing,
+  type ProfileName,
+} from '../../../lib/index.js'
 
 // Helpers that start members of a ring in `majority` mode, with snapshots that persist across
 // restarts.
@@ -10,6 +15,13 @@ import { joinCluster, type Cluster, type ClusterRing } from '../../../lib/index.
 export interface VotingNode {
   readonly cluster: Cluster
   readonly ring: ClusterRing
+}
+
+interface VotingOptions {
+  readonly dir?: string
+  readonly seed?: VotingNode
+  readonly lease?: object
+  readonly profile?: ProfileName
 }
 
 /** Ring options whose lease times are longer than the usual delays on a busy machine. */
@@ -69,15 +81,11 @@ export async function votingNode(
   t: Test,
   id: string,
   voters: readonly string[],
-  {
-    dir,
-    seed,
-    lease,
-  }: { readonly dir?: string; readonly seed?: VotingNode; readonly lease?: object } = {},
+  { dir, seed, lease, profile }: VotingOptions = {},
 ): Promise<VotingNode> {
   const seeds = seed === undefined ? [] : [seed.cluster.self.endpoint]
   const snapshot = dir === undefined ? undefined : pathTo(dir, `${id}.json`)
-  const cluster = await joinCluster({ id, seeds, snapshot, profile: 'local' })
+  const cluster = await joinCluster({ id, seeds, snapshot, profile })
   t.teardown(() => cluster.close())
   return { cluster, ring: cluster.ring('jobs', { ...MAJORITY_OPTIONS, ...lease, voters }) }
 }

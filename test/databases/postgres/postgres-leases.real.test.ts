@@ -144,7 +144,6 @@ t.test('postgresLeases with a real server', { skip: noPostgres }, async (t) => {
       const cluster = await joinCluster({
         id: 'solo',
         bind: '127.0.0.1:0',
-        profile: 'local',
         logger,
       })
       t.teardown(() => cluster.close())
@@ -206,13 +205,12 @@ t.test('postgresLeases with a real server', { skip: noPostgres }, async (t) => {
         )
         return rows[0].left as number
       }
-      for (let i = 0; i < 300 && (await left()) > 1_300; i++) await sleep(50)
+      await until(async () => (await left()) <= 1_300)
       await stopExample(others[0], 'SIGKILL')
       others[1].child.kill('SIGSTOP')
       await sleep(3_000)
       others[1].child.kill('SIGCONT')
-      for (let i = 0; i < 600 && (await left()) > 0; i++) await sleep(50)
-      t.equal(await left(), 0)
+      await t.resolves(until(async () => (await left()) === 0))
       const { rows } = await pool.query(
         'select count(*)::int as effects, count(distinct job)::int as jobs from effects',
       )

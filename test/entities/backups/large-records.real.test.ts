@@ -30,7 +30,7 @@ class Upload extends Entity {
 t.test(
   'a record that exceeds a message is exported and imported through another member',
   async (t) => {
-    // The record blocks this process for longer than the `local` profile lets a member be silent.
+    // The record blocks this process for so long that a quicker profile could declare a member faulty.
     const members = await cluster(t, 2, { profile: 'wan' })
     const [folder, store] = [t.testdir(), new SharedStore()]
     const [other, uploads] = members.map((one) =>

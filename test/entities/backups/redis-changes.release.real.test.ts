@@ -31,7 +31,7 @@ const ring = { slots: 16 }
 t.setTimeout(600_000)
 
 const startMembers = (t: Test, count: number) => {
-  return cluster(t, count, { profile: 'lan', keys: [randomBytes(32).toString('base64')] })
+  return cluster(t, count, { keys: [randomBytes(32).toString('base64')] })
 }
 
 async function startServer(t: Test, flags: string[] = []) {

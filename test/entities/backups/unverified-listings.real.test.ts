@@ -33,7 +33,7 @@ t.test('a listing or an export that could skip keys fails', { skip: noRedis }, a
       return Object.assign(Object.create(table), { keys })
     },
   }
-  const [member] = await cluster(t, 1, { profile: 'lan' })
+  const [member] = await cluster(t, 1)
   t.teardown(() => (client.disconnect(), server.stop()))
   const counters = entities(member, 'counters', Counter, { store })
   await Promise.all(Array.from({ length: COUNT }, (_, key) => counters.get(`${key}`).add()))

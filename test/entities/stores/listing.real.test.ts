@@ -60,7 +60,7 @@ function testTakeovers(t: Test, storeOf: (listed: Set<string>) => EntityStore): 
       ? 'a takeover finds every task through a wrapper that changes the keys'
       : 'a takeover lists only the tasks of the acquired slots'
     t.test(title, async (t) => {
-      const hosts = (await cluster(t, 3, { profile: 'lan' })).map((member) => {
+      const hosts = (await cluster(t, 3)).map((member) => {
         const [env, listed] = [new Set<string>(), new Set<string>()]
         const store = isWrapped ? withTenant(storeOf(listed)) : storeOf(listed)
         const options = { store, env, maxTasks: 100, ring: { drainMs: 0 } }

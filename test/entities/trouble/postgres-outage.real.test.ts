@@ -57,7 +57,7 @@ t.test('tasks complete across a stop of PostgreSQL', { skip: noPostgres }, async
     // However slow the machine is, every task has a page left when the server stops.
     if (page === PAGES - 1) await until(() => isStopped)
   }
-  const types = (await cluster(t, 3, { profile: 'lan' })).map((member) => {
+  const types = (await cluster(t, 3)).map((member) => {
     member.on('fault', () => {})
     const store = postgresStore({ query: (text, values) => pool.query(text, values) })
     return entities(member, 'imports', Import, { store, timeoutMs, env: { ended, importPage } })

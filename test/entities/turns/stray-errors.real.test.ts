@@ -3,6 +3,7 @@ import t from 'tap'
 import { Entity, entities } from '../../../lib/entities/index.js'
 import { containStrayError } from '../../../lib/entities/internal.js'
 import { joinCluster } from '../../../lib/index.js'
+import { until } from '../../support/until.js'
 
 // These tests emit the events of the process themselves, because a real stray error would reach tap.
 
@@ -103,7 +104,7 @@ t.test("gyre's timers and connections do not inherit a turn", async (t) => {
       await new Promise((resolve) => clock.soon(() => resolve(seen.push(verdict()))))
     }
   }
-  while (one.members.length < 2) await new Promise((resolve) => setTimeout(resolve, 10))
+  await until(() => one.members.length === 2)
   const callers = entities(one, 'callers', Caller, { ring: { slots: 4 }, store })
   await callers.get('a').run()
   t.same(seen, [undefined, undefined])

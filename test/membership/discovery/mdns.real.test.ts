@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
 import { createRequire } from 'node:module'
-import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import type { Endpoint } from '../../../lib/base/endpoint.js'
 import { combineSources } from '../../../lib/membership/discovery/discovery.js'
@@ -14,7 +14,7 @@ const name = `test-${randomBytes(6).toString('hex')}`
 
 t.test('members on one network find each other without a configured address', async (t) => {
   const seeds = [`mdns:${name}`]
-  const join = (id: string) => joinCluster({ id, seeds, profile: 'local' })
+  const join = (id: string) => joinCluster({ id, seeds })
   const first = await join('first')
   t.teardown(() => first.close())
   const others = await Promise.all([join('second'), join('third')])
@@ -38,8 +38,11 @@ t.test('unrelated and invalid mDNS records are ignored', async (t) => {
   const liar = open({ bind: '0.0.0.0', interface: '127.0.0.1' })
   t.teardown(() => liar.destroy())
   const service = `${name}._gyre._udp.local`
+  let isAsked = false
+  liar.on('query', ({ questions }) => (isAsked ||= questions.some((one) => one.name === service)))
+  await once(liar, 'ready')
   const found = source.find()
-  await sleep(50)
+  await until(() => isAsked)
   const answer = (port: number, target: string) => ({
     name: service,
     type: 'SRV',

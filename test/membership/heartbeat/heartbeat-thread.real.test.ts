@@ -122,7 +122,6 @@ t.test('each ring has its own hangMs, after which a blocked owner loses its slot
 
 t.test('the heartbeat thread owns the UDP socket and reports its errors', several, async (t) => {
   const same = {
-    profile: 'local',
     thread: true,
     bind: '[::1]:0',
     keys: newKey(),
@@ -130,7 +129,7 @@ t.test('the heartbeat thread owns the UDP socket and reports its errors', severa
   } as const
   const one = await joinCluster({ id: 'one', ...same })
   const two = await joinCluster({ id: 'two', ...same, seeds: [one.self.endpoint] })
-  const open = await joinCluster({ id: 'open', profile: 'local', thread: true })
+  const open = await joinCluster({ id: 'open', thread: true })
   await open.leave()
   t.teardown(() => Promise.all([one.close(), two.close()]))
   await until(() => one.members.length === 2 && two.members.length === 2)

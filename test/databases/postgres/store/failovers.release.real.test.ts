@@ -42,7 +42,7 @@ t.test(
     const servers = [primary]
     t.teardown(() => Promise.all(servers.map((server) => server.stop())))
     const { port } = await Endpoint.open(t, () => Number(new URL(primary.url).port))
-    const members = await cluster(t, 2, { profile: 'lan' })
+    const members = await cluster(t, 2)
     for (const member of members) member.on('fault', () => {})
     const loads: CounterLoad[] = []
     const rings: ClusterRing[] = []
@@ -126,7 +126,7 @@ async function startPair(t: Test) {
 }
 
 async function startLoads(t: Test, library: PostgresLibrary, port: number): Promise<CounterLoad[]> {
-  const members = await cluster(t, 1, { profile: 'lan' })
+  const members = await cluster(t, 1)
   members[0].on('fault', () => {})
   const { pool, close } = await guidePool(library, `postgres://app@127.0.0.1:${port}/postgres`)
   t.teardown(close)

@@ -35,7 +35,7 @@ t.test(
     const server = await startPostgres()
     const pool = new pg.Pool({ connectionString: server.url, max: 90 }).on('error', () => {})
     t.teardown(() => server.stop().then(() => pool.end()))
-    const types = (await cluster(t, 3, { profile: 'lan' })).map((member) => {
+    const types = (await cluster(t, 3)).map((member) => {
       member.on('fault', () => {})
       const store = postgresStore({ query: (text, values) => pool.query(text, values), timeoutMs })
       return entities(member, 'counters', Counter, { store })

@@ -42,7 +42,7 @@ async function stall(t: Test, start: readonly string[], end: readonly string[]):
   await Promise.all([admin.connect(), observer.connect()])
   const closers: (() => unknown)[] = [() => admin.end(), () => observer.end()]
   t.teardown(() => Promise.all(closers.map((close) => close())).then(() => server.stop()))
-  const members = await cluster(t, HOSTS, { profile: 'lan' })
+  const members = await cluster(t, HOSTS)
   for (const member of members) member.on('fault', () => {})
   const loads: CounterLoad[] = []
   for (const form of FORMS) {

@@ -51,7 +51,7 @@ async function outlast(
   servers: readonly Server[],
   failOver: () => Promise<void>,
 ): Promise<CounterLoad[]> {
-  const members = await cluster(t, 2, { profile: 'lan' })
+  const members = await cluster(t, 2)
   for (const member of members) member.on('fault', () => {})
   const loads: CounterLoad[] = []
   const rings = []

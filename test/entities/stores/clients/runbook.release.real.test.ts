@@ -18,7 +18,7 @@ import { checkResumed, CounterLoad } from '../counter-load.js'
 
 /** Starts two hosts under load. Each host has a client of its own. */
 async function startLoad(t: Test, connect: () => Promise<EntityStore>) {
-  const members = await cluster(t, 2, { profile: 'lan' })
+  const members = await cluster(t, 2)
   const faults: string[] = []
   for (const member of members) member.on('fault', ({ code }) => void faults.push(code))
   const load = new CounterLoad(t, 'counters', members, await Promise.all(members.map(connect)))

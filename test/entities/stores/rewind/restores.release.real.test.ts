@@ -28,7 +28,7 @@ interface Database {
 
 /** With `isQuiet`, no delivery is in flight when the database goes back. */
 async function check(t: Test, database: Database, isQuiet: boolean): Promise<void> {
-  const clusters = await cluster(t, 3, { profile: 'lan' })
+  const clusters = await cluster(t, 3)
   const faults: string[] = []
   const envs = clusters.map((member) => {
     const env: Record<string, any> = {}

@@ -42,7 +42,7 @@ t.test(
     }
     const submit = async (group: string, count: number): Promise<void> => {
       Object.assign(hosts[0], { isDone: false }).child.send({ group, count })
-      while (!hosts[0].isDone) await sleep(50)
+      await until(() => hosts[0].isDone)
     }
     /** Resolves with the exit code, followed by the output. */
     const gyre = async (line: string, hasToken = true): Promise<string> => {
