@@ -4,25 +4,13 @@ import { once } from 'node:events'
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { constants, setPriority } from 'node:os'
 import { dirname } from 'node:path'
+import { isDeterministic } from '../suites.js'
 import { ProgressWatch } from './progress-watch.js'
+import { COMPILER_FLAGS, SIMULATION_FLAGS } from './v8-flags.js'
 
 const POLL_MS = 5_000
 /** On SIGALRM, tap names the unfinished test and the open handles. Windows lacks that signal. */
 const TIMEOUT_SIGNAL = process.platform === 'win32' ? 'SIGKILL' : 'SIGALRM'
-
-/**
- * A test process is too short-lived to repay the optimising compiler's default effort, and has no
- * idle core for parallel garbage collection.
- */
-const COMPILER_FLAGS = [
-  '--always-sparkplug',
-  '--max-inlined-bytecode-size=60',
-  '--max-inlined-bytecode-size-cumulative=200',
-  '--no-flush-bytecode',
-  '--no-lazy-feedback-allocation',
-  '--single-threaded-gc',
-  '--invocation-count-for-turbofan=20000',
-]
 
 /** The name and the `ProgressWatch` of each running process. */
 const children = new Map()
@@ -55,10 +43,10 @@ function entryOf({ name, files }) {
   return entry
 }
 
-function flagsOf(job) {
-  // Simulations create short-lived objects at a high rate, so a larger young generation saves time.
-  const tuning = ['--min-semi-space-size=64', '--max-semi-space-size=64', ...COMPILER_FLAGS]
-  return [...(['quick', 'slow'].includes(job.kind) ? tuning : []), '--import=./test/typescript.mjs']
+function flagsOf({ kind, files }) {
+  if (isDeterministic(kind)) return SIMULATION_FLAGS
+  // Load-sensitive tests and the release check keep the defaults that a user's process has.
+  return kind === 'real' && !files[0].includes('.release.') ? COMPILER_FLAGS : []
 }
 
 function environmentOf({ name, env }) {
@@ -124,7 +112,8 @@ export async function runTestProcess(job, isBackground) {
   // With a pipe instead of a file, a leaked grandchild could keep the job from finishing.
   const descriptor = openSync(log, 'w')
   const startMs = performance.now()
-  const child = spawn(process.execPath, [...flagsOf(job), entryOf(job)], {
+  const args = [...flagsOf(job), '--import=./test/typescript.mjs', entryOf(job)]
+  const child = spawn(process.execPath, args, {
     env: environmentOf(job),
     stdio: ['ignore', descriptor, descriptor],
   })
