@@ -1,5 +1,5 @@
 // Prints the mean number of heap bytes that a lookup allocates, over 250,000 lookups.
-// allocation.test.ts runs this script in a separate process, because coverage instrumentation would
+// allocation.slow.test.ts runs this script in a separate process, because coverage instrumentation would
 // allocate.
 import { joinCluster } from 'gyre'
 import { Ring } from 'gyre/ring'
