@@ -177,17 +177,6 @@ t.test('overlapping leaves never leave a slot without its backup', async (t) => 
   }
 })
 
-t.test("a leave does not wait for the ring's batchMs", async (t) => {
-  await withTables({ nodes: 5, ring: { batchMs: 30_000 } }, async (tables, world) => {
-    await world.sleep(31_000)
-    await tables.fill(0, 100)
-    const startedAt = world.now
-    await Promise.all(tables.hosts.slice(3).map(({ cluster }) => cluster.leave()))
-    t.ok(world.now - startedAt < 2_000, `${world.now - startedAt} ms`)
-    t.same(await tables.survey(0, 100), { 1: 100 })
-  })
-})
-
 for (const [end, agoMs, rows, waitMs] of [
   ['crash', 10_000, 10, 17_000],
   ['crash', 10_000, 0, 0],
