@@ -3,6 +3,7 @@ import t from 'tap'
 import { postgresLeases, postgresStore } from '../../../../lib/databases/postgres/index.js'
 import { findRisks } from '../../../../lib/databases/postgres/store/postgres-risks.js'
 import { noPostgres, startPostgres } from '../../../support/postgres.js'
+import { until } from '../../../support/until.js'
 
 /** Records the setting that each transaction has when it commits a change of an entity. */
 const RECORD_SETTINGS = `create table settings (value text);
@@ -96,6 +97,34 @@ t.test('a PostgreSQL store', { skip: noPostgres, timeout: 120_000 }, async (t) =
     await admin.query(/\(run (.*)\)/.exec(risk)![1])
     t.same(await findRisks(query, 'gyre_entities'), [])
     t.ok(await table.commit('granted', undefined, row('1')))
+  })
+
+  await t.test('names the remedy for local commits beside a synchronous standby', async (t) => {
+    const admin = await connect(t)
+    const risksWith = async (options) => findRisks((await connect(t, options)).query, 'none')
+    async function configure(statement, expected) {
+      await admin.query(statement)
+      await admin.query('select pg_reload_conf()')
+      await until(async () => JSON.stringify(await admin.query('show all')).includes(expected))
+    }
+    await admin.table.commit('before', undefined, row('1'))
+    await configure('alter system set synchronous_commit = local', '"local"')
+    t.same(await risksWith(), [], 'without a standby, the setting is safe')
+    await configure("alter system set synchronous_standby_names = 'walreceiver'", 'walreceiver')
+    const [risk] = await risksWith()
+    t.match(risk, /synchronous_commit=local/)
+
+    await admin.query(/run (ALTER ROLE .*?),/.exec(risk)![1])
+    t.same(await risksWith(), [])
+    t.same(await risksWith('-c synchronous_commit=local'), [risk], 'the options come first')
+    const { query, table } = await connect(t)
+    const commit = table.commit('before', '1', row('2'))
+    const waiting = "select from pg_stat_activity where wait_event = 'SyncRep'"
+    await until(async () => (await admin.query(waiting)).rows.length === 1)
+    await admin.query('alter system reset all')
+    await admin.query('select pg_reload_conf()')
+    t.ok(await commit, 'a commit now waits for the standby, and finds the earlier data')
+    await query('alter role current_user in database postgres reset all')
   })
 
   await t.test('names unlogged partitions at any depth, until they are logged', async (t) => {
