@@ -1,5 +1,6 @@
 import { GyreError, badOption } from '../base/error.js'
 import { checkOptionNames } from '../base/option-validation.js'
+import { refusingEviction } from '../base/redis-eviction.js'
 
 /** A fencing token has 63 bits, which is at most 19 decimal digits. */
 const TOKEN_DIGITS = 19
@@ -52,8 +53,9 @@ export interface RedisGuard<Value = string> {
    * that remains even if the guarded key expires or is deleted.
    * @param command The Redis command, such as `SET`. The key is inserted before `args`.
    * @returns The command's result. Errors from Redis are rethrown.
-   * @throws GyreError `STALE_TOKEN`, or `BAD_OPTION` for an invalid token, for more than about
-   * 7,990 arguments, or for a key that Redis Cluster cannot guard (see `tokenKeyOf`)
+   * @throws GyreError `STALE_TOKEN`; `BAD_STORE` if the server has an `allkeys-` eviction policy;
+   * `BAD_OPTION` for an invalid token, for more than about 7,990 arguments, or for a key that Redis
+   * Cluster cannot guard (see `tokenKeyOf`)
    */
   run(key: string, token: string, command: string, ...args: (string | Value)[]): Promise<unknown>
 }
@@ -93,12 +95,13 @@ export function redisGuard(evaluate: Evaluate): RedisGuard
 /** Creates a fencing guard whose commands also accept arguments of the type `Value`. */
 export function redisGuard<Value>(evaluate: Evaluate<Value>): RedisGuard<Value>
 export function redisGuard<Value>(evaluate: Evaluate<Value>): RedisGuard<Value> {
+  const runScript = refusingEviction(evaluate, 'fencing tokens')
   return {
     async run(key, token, command, ...args) {
       checkToken(token)
       const digits = token.padStart(TOKEN_DIGITS, '0')
       try {
-        return await evaluate(SCRIPT, [key, tokenKeyOf(key)], [digits, command, ...args])
+        return await runScript(SCRIPT, [key, tokenKeyOf(key)], [digits, command, ...args])
       } catch (error) {
         const serverMessage = String(error)
         const [, seen] = STALE.exec(serverMessage) ?? []

@@ -1,9 +1,9 @@
 import { spawn, type ChildProcess } from 'node:child_process'
-import { existsSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import './children.js'
+import { makeMemoryFolder } from './memory-folder.js'
 import { until } from './until.js'
 
 const SERVER = '/usr/bin/redis-server'
@@ -25,12 +25,12 @@ export interface RedisServer {
 }
 
 /**
- * Starts an empty Redis server on a Unix socket in a temporary directory. Its log survives a crash of
- * the server, but is not flushed. If `port` is given, the server also listens on that loopback port.
+ * Starts an empty Redis server on a Unix socket in a temporary directory. That directory is in memory
+ * if possible, because a store requires a flush for each write. If `port` is given, the server also listens on that loopback port.
  * `more` contains additional command-line arguments.
  */
 export async function startRedis(port = 0, more: readonly string[] = []): Promise<RedisServer> {
-  const dir = mkdtempSync(join(tmpdir(), 'gyre-redis-'))
+  const dir = makeMemoryFolder('gyre-redis-')
   const path = join(dir, 'redis.sock')
   const args = [
     '--port',
@@ -46,7 +46,7 @@ export async function startRedis(port = 0, more: readonly string[] = []): Promis
     '--appendonly',
     'yes',
     '--appendfsync',
-    'no',
+    'always',
     ...more,
   ]
   let server: ChildProcess

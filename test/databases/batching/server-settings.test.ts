@@ -6,7 +6,7 @@ import { serversOf } from '../../../lib/entities/stores/built-in-store.js'
 
 /** Opens a table, and resolves with the risks that a host would find. */
 async function risksOf(store: EntityStore): Promise<string[]> {
-  const ring = {}
+  const ring = { peers: { fault() {} } }
   store.open({ type: 'carts', ring } as never)
   return (await Promise.all([...serversOf(ring)].map((find) => find()))).flat()
 }

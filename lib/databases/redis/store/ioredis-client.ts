@@ -16,6 +16,9 @@ export interface IoRedis extends EventEmitter {
   readonly condition?: { readonly select: number } | null
   readonly prevCondition?: { readonly select: number } | null
   eval(script: string, keyCount: number, keysAndArgs: string[]): Promise<unknown>
+  call(...words: string[]): Promise<unknown>
+  /** Only a cluster has this method. */
+  nodes(role: 'master'): IoRedis[]
   duplicate(...args: unknown[]): IoRedis
   connect(): Promise<unknown>
   disconnect(): void
@@ -60,6 +63,8 @@ export function adaptIoRedis(client: IoRedis): Client {
       return {
         ready: copy.on('error', ignore).connect(),
         evaluate: (script, keys, args) => evaluateOnIoRedis(copy, script, keys, args),
+        askPrimaries: (words) =>
+          Promise.all((isCluster ? copy.nodes('master') : [copy]).map((one) => one.call(...words))),
         destroy: () => copy.disconnect(),
       }
     },

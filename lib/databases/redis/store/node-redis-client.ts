@@ -25,6 +25,10 @@ export interface NodeRedis extends EventEmitter {
   sendCommand(words: string[]): Promise<unknown>
   /** The form for a cluster. */
   sendCommand(key: string, isReadOnly: boolean, words: string[]): Promise<unknown>
+  /** The form for Sentinel. */
+  sendCommand(isReadOnly: boolean, words: string[]): Promise<unknown>
+  /** Only a cluster has this method. */
+  nodeClient(node: unknown): NodeRedis | Promise<NodeRedis>
   /** Clusters and Sentinel clients lack this method, so their options determine their database. */
   select?(database: number): Promise<unknown>
   duplicate(overrides?: object): NodeRedis
@@ -90,6 +94,12 @@ function evaluateOnNodeRedis(
   return client.sendCommand(keys[0], false, ['EVAL', script, String(keys.length), ...keys, ...args])
 }
 
+function sendToPrimaries(client: NodeRedis, words: string[]): Promise<unknown>[] {
+  if (client.select !== undefined) return [client.sendCommand(words)]
+  if (client.masters === undefined) return [client.sendCommand(false, words)]
+  return client.masters.map(async (node) => (await client.nodeClient(node)).sendCommand(words))
+}
+
 function duplicateNodeRedis(client: NodeRedis, database: number | undefined): Duplicate {
   const closing = new AbortController()
   const copy = client.duplicate(closableOptions(client, closing.signal)).on('error', ignore)
@@ -102,6 +112,7 @@ function duplicateNodeRedis(client: NodeRedis, database: number | undefined): Du
   return {
     ready: connect(),
     evaluate: (script, keys, args) => evaluateOnNodeRedis(copy, script, keys, args),
+    askPrimaries: (words) => Promise.all(sendToPrimaries(copy, words)),
     destroy() {
       closing.abort()
       return copy.destroy === undefined ? copy.disconnect() : copy.destroy()

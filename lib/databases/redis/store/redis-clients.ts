@@ -17,6 +17,8 @@ export interface Duplicate {
   /** Resolves once `evaluate` may be called. */
   readonly ready: Promise<unknown>
   readonly evaluate: Evaluate
+  /** Sends a command without keys to each primary, and resolves with the replies. */
+  askPrimaries(words: [string, ...string[]]): Promise<unknown[]>
   /** Closes the connections without waiting for responses. It can throw or reject. */
   destroy(): unknown
 }

@@ -20,7 +20,7 @@ import {
   NO_TIME,
   TIME_LENGTH,
 } from './entity-scripts.js'
-import { findRisks } from './redis-risks.js'
+import { readInfo } from './redis-risks.js'
 
 /** The rows of one entity type on a Redis server. */
 export class RedisRows implements RowServer {
@@ -105,9 +105,9 @@ export class RedisRows implements RowServer {
     return { ...page, continuity: id === issuer ? 'continued' : 'restarted' }
   }
 
-  /** Lists the settings that can lose writes on the server that holds these rows. */
-  findRisks(): Promise<string[]> {
-    return findRisks(this.evaluate, this.redisKeys())
+  /** Reads the settings of the server that holds these rows. */
+  readInfo(): ReturnType<typeof readInfo> {
+    return readInfo(this.evaluate, this.redisKeys())
   }
 
   private redisKeys(): string[] {

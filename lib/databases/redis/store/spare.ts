@@ -19,16 +19,15 @@ export class Spare {
     this.original = original
   }
 
-  async evaluate(
-    script: string,
-    keys: string[],
-    args: string[],
-    timeoutMs: number,
-  ): Promise<unknown> {
+  evaluate(script: string, keys: string[], args: string[], timeoutMs: number): Promise<unknown> {
+    return this.send((copy) => copy.evaluate(script, keys, args), timeoutMs)
+  }
+
+  async send(request: (copy: Duplicate) => Promise<unknown>, timeoutMs: number): Promise<unknown> {
     const open = (this.open ??= this.connect())
     this.running++
     try {
-      const response = open.copy.ready.then(() => open.copy.evaluate(script, keys, args))
+      const response = open.copy.ready.then(() => request(open.copy))
       return await respondsWithin(response, timeoutMs)
     } finally {
       if (--this.running === 0 && this.isRetired) this.close()

@@ -168,8 +168,7 @@ t.test(
 
 async function startServer(t: Test) {
   const port = await freePort()
-  const durable = ['--appendonly', 'yes', '--appendfsync', 'no', '--repl-diskless-sync-delay', '0']
-  const server = await startRedis(port, durable)
+  const server = await startRedis(port, ['--repl-diskless-sync-delay', '0'])
   const admin = new Redis(server.path, { retryStrategy: () => 50, maxRetriesPerRequest: null })
   t.teardown(() => server.stop().then(() => admin.disconnect()))
   return { ...server, port, admin: admin.on('error', () => {}) }
