@@ -1,6 +1,7 @@
 import {
   closeSync,
   fsyncSync,
+  lchownSync,
   openSync,
   readFileSync,
   readlinkSync,
@@ -9,7 +10,7 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs'
-import { open, readlink, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { lchown, open, readlink, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname, isAbsolute, sep } from 'node:path'
 import timers from 'node:timers'
 
@@ -64,6 +65,7 @@ interface FileOperations {
   rename(from: string, to: string): unknown
   remove(path: string): unknown
   sizeOf(path: string): unknown
+  copyOwner(from: string, to: string): unknown
   readLink(path: string): unknown
   syncFolderOf(path: string): unknown
   pause(ms: number): unknown
@@ -74,6 +76,7 @@ const ASYNC_OPERATIONS: FileOperations = {
   rename: (from, to) => rename(from, to),
   remove: (path) => rm(path, { force: true }),
   sizeOf: async (path) => (await stat(path)).size,
+  copyOwner: (from, to) => stat(from).then(({ uid, gid }) => lchown(to, uid, gid)),
   readLink: (path) => readlink(path),
   async syncFolderOf(path) {
     const folder = await open(dirname(path))
@@ -87,6 +90,10 @@ const SYNC_OPERATIONS: FileOperations = {
   rename: (from, to) => renameSync(from, to),
   remove: (path) => rmSync(path, { force: true }),
   sizeOf: (path) => statSync(path).size,
+  copyOwner(from, to) {
+    const { uid, gid } = statSync(from)
+    lchownSync(to, uid, gid)
+  },
   readLink: (path) => readlinkSync(path),
   syncFolderOf(path) {
     const folder = openSync(dirname(path), 'r')
@@ -198,6 +205,7 @@ function* replaceSteps(
     // A crash may have left a partially written temporary file.
     yield calls.remove(tempPath)
     yield calls.write(tempPath, text, 'wx')
+    if (process.geteuid?.() === 0) yield* keepOwner(calls, path, tempPath)
     yield* renameOver(calls, tempPath, path)
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
@@ -216,6 +224,19 @@ function* replaceSteps(
     return
   }
   yield* syncFolder(calls, path)
+}
+
+/** Root would otherwise take a private file away from the user that normally runs the member. */
+function* keepOwner(
+  calls: FileOperations,
+  path: string,
+  tempPath: string,
+): Generator<unknown, void> {
+  try {
+    yield calls.copyOwner(path, tempPath)
+  } catch {
+    // The file is new, or the process may not change owners.
+  }
 }
 
 /**

@@ -143,7 +143,7 @@ t.test('a file that is a symbolic link is replaced at its target', posix, async 
   writeKeyring(at('keys'), [key])
   renameSync(at('shared/keys'), at('shared/keys.new'))
   writeFileSync(at('shared/keys'), 'torn')
-  t.same(readKeyring(at('keys')), [key], 'the recovery copy is found next to the target')
+  t.same(readKeyring(at('keys'))?.keys, [key], 'the recovery copy is found next to the target')
 
   rmSync(path)
   symlinkSync(path, path)
@@ -167,7 +167,7 @@ t.test('a rename is retried on Windows while the file is briefly locked', posix,
     const calls = await onWindows(() => callsDuring(work, held(2)))
     t.equal(calls.filter((call) => call === 'rename').length, 3)
   }
-  t.same(readKeyring(keys), [next])
+  t.same(readKeyring(keys)?.keys, [next])
   const fails = { code: 'KEYRING_UNWRITABLE' }
   await t.rejects(
     onWindows(() => callsDuring(writes, held(99))),
@@ -235,7 +235,7 @@ t.test(
     // On a busy disk, a real fsync can exceed the time limit of the write that must succeed.
     await callsDuring(work, (call) => (call === 'rename' ? hangs : 'skip'))
     t.same(
-      readKeyring(path)?.map(({ id }) => id),
+      readKeyring(path)?.keys.map(({ id }) => id),
       [old.id, last.id],
       'the rejected key is not persisted',
     )
@@ -315,7 +315,7 @@ t.test(
       places,
     )
     t.equal(readSnapshot(path, 'gyre', noFault(t)).genesis, 7)
-    t.equal(readKeyring(keys)?.[0].id, given.id)
+    t.equal(readKeyring(keys)?.keys[0].id, given.id)
     t.same(readdirSync(folder).toSorted(), ['keys', 'snapshot'])
 
     // Simulate a power failure during the in-place write, which leaves a torn file and a complete

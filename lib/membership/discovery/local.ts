@@ -19,6 +19,7 @@ import { clearInterval, setInterval } from 'node:timers'
 import { attempt } from '../../base/attempt.js'
 import { type Endpoint, parseEndpoint } from '../../base/endpoint.js'
 import { GyreError, describeSystemError } from '../../base/error.js'
+import { restorePrivateMode } from '../../files/private-mode.js'
 import type { Discovery, Found } from './discovery.js'
 
 /** How often a member renews its entry, and restores it if a cleaner of /tmp has removed it. */
@@ -134,7 +135,8 @@ function makePrivateFolder(path: string, uid: number | undefined): void {
   if (!stats.isDirectory()) throw new Error(`${path} is a symbolic link or a file`)
   if (uid === undefined) return
   if (stats.uid !== uid) throw new Error(`${path} belongs to another user (uid ${stats.uid})`)
-  if ((stats.mode & 0o077) !== 0) throw new Error(`other users have access to ${path}`)
+  if (restorePrivateMode(path, stats, 'folder') !== undefined)
+    throw new Error(`other users have access to ${path}`)
 }
 
 /** Returns the entry in a file, unless it is foreign or stale. A stale entry is deleted. */

@@ -107,7 +107,8 @@ export class ThreadedUdpSocket extends EventEmitter implements DatagramSocket {
 
   async close(): Promise<void> {
     this.closed = true
-    await this.worker.terminate()
+    // There is no thread if the first one could not be created.
+    await this.worker?.terminate()
   }
 
   private flush(): void {
@@ -132,8 +133,12 @@ export class ThreadedUdpSocket extends EventEmitter implements DatagramSocket {
 function spawnWorker(script: string, workerData: ThreadOptions): Worker {
   // The thread only forwards datagrams, so a small heap is enough and saves memory.
   const resourceLimits = { maxYoungGenerationSizeMb: 2, maxOldGenerationSizeMb: 64 }
-  // The main program's flags and preloaded modules are not passed on.
-  return new Worker(script, { eval: true, workerData, resourceLimits, execArgv: [], env: {} })
+  try {
+    // The main program's flags and preloaded modules are not passed on.
+    return new Worker(script, { eval: true, workerData, resourceLimits, execArgv: [], env: {} })
+  } catch (cause) {
+    return throwStartError(cause)
+  }
 }
 
 function throwStartError(cause: unknown): never {

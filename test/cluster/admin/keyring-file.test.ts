@@ -69,7 +69,7 @@ t.test(
       await t.rejects(clusters[0].keys!.rotate(next), {
         code: 'KEYS_INCOMPLETE',
         message:
-          /could not complete the "install" step for key .* on node-1 \(cannot write .*1\/keys: ENOENT\)/,
+          /could not complete the "install" step for key .* on node-1 \(cannot write .*1\/keys: ENOENT, no such file or directory\)/,
       })
       for (const one of clusters) t.equal(one.keys?.used, used)
       await t.rejects(clusters[1].keys!.rotate(next), { code: 'KEYRING_UNWRITABLE' })
@@ -93,7 +93,7 @@ t.test(
     await refused(/keys does not exist yet, so you must provide the initial encryption keys/)
     writeFileSync(keyring, newKey(), { mode: 0o644 })
     await onWindows(() =>
-      t.equal(readKeyring(keyring)?.length, 1, 'file modes are not checked on Windows'),
+      t.equal(readKeyring(keyring)?.keys.length, 1, 'file modes are not checked on Windows'),
     )
     await refused(/keys is readable by other users \(mode 644\); run: chmod 600/, {
       keys: newKey(),
@@ -161,3 +161,39 @@ t.test('an empty keyring file is treated as new and is filled from the keys opti
     t.ok(readFileSync(keyring, 'utf8').includes(keys))
   })
 })
+
+t.test('a keyring outranks the keys option only after its keys have changed', async (t) => {
+  const keyring = pathTo(folder(t), 'keys')
+  const [right, wrong, next] = [newKey(), newKey(), newKey()]
+  await simulate({ nodes: 2, checks: false }, async (world) => {
+    const first = await world.join(0, { keys: right })
+    const start = (keys) => (world.start(1, 'kept'), world.join(1, { keys, keyring }))
+    const error = await start(wrong).catch((refusal) => refusal)
+    t.same([error.code, error.message.includes('keyring')], ['JOIN_REFUSED', false])
+    t.equal((await start(right)).keys.used, first.keys.used, 'the corrected key is used')
+    t.equal((await start(undefined)).keys.used, first.keys.used, 'and is stored')
+    const { ino } = statSync(keyring)
+    await start(right)
+    t.equal(statSync(keyring).ino, ino, 'an unchanged key is not written again')
+
+    writeFileSync(keyring, readFileSync(keyring, 'utf8').replace(right, next))
+    await t.rejects(start(right), { code: 'JOIN_REFUSED', message: `so delete ${keyring} if` })
+    rmSync(keyring)
+    await t.resolves(start(right), 'the advice works')
+  })
+})
+
+t.test(
+  'a keyring that root rewrites keeps its owner',
+  { skip: process.geteuid?.() !== 0 },
+  async (t) => {
+    const keyring = pathTo(folder(t), 'keys')
+    writeFileSync(keyring, '', { mode: 0o600 })
+    fs.chownSync(keyring, 65_534, 65_534)
+    const cluster = await joinCluster({ keys: newKey(), keyring })
+    t.teardown(() => cluster.close())
+    t.match(statSync(keyring), { uid: 65_534, gid: 65_534 })
+    await cluster.keys.install(newKey())
+    t.match(statSync(keyring), { uid: 65_534, gid: 65_534 })
+  },
+)

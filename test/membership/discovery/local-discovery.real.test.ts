@@ -135,7 +135,10 @@ t.test('a folder that is not private makes the join fail', posix, async (t) => {
   const code = 'SEEDS_UNREADABLE'
   const source = localSeeds('shop')
   for (const path of [folder, base]) {
-    chmodSync(path, 0o750)
+    chmodSync(path, 0o770)
+    await source.find()
+    t.equal(statSync(path).mode & 0o777, 0o700, 'the access that a volume mount grants is removed')
+    chmodSync(path, 0o755)
     await t.rejects(join(t, { seeds }), { code, message: `other users have access to ${path};` })
     rmSync(path, { recursive: true })
     symlinkSync(mkdtempSync(pathTo(tmp, 'target-')), path)
