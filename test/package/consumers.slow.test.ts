@@ -129,7 +129,7 @@ declare module '../../membership/discovery/discovery.js' {
     `import type { IsolationCheck } from '../../base/load/crash-limit.js'
 declare module '../../cluster/rings/ring-peers.js' {
   interface RingPeers extends IsolationCheck {
-    readonly peerPortKeys: { activeId(): string; derive(id: string): Buffer | undefined; isMixed: boolean; isSimulated: boolean } | undefined
+    readonly peerPortKeys: { activeId(): string; derive(id: string): Buffer | undefined; has(id: string): boolean; onChange(listener: () => void): () => void; isUserKey: boolean; isMixed: boolean; isSimulated: boolean } | undefined
     readonly reportsBlocks: boolean
     readonly hasState: boolean
     readonly times: { readonly longestMs: number; record(durationMs: number): void }
@@ -143,8 +143,12 @@ declare module '../../cluster/rings/ring-peers.js' {
 declare module '../../cluster/messages/peer-tokens.js' {
   interface PeerTokens {
     readonly isUsedInPlaintext: boolean
+    readonly previous: string | undefined
     fetch(id: string, inPlaintext: boolean): Promise<string>
   }
+}
+declare module '../../cluster/messages/peer-link.js' {
+  interface LinkListener { retire?(): void }
 }
 declare module '../../cluster/cluster.js' {
   interface Cluster {

@@ -1,6 +1,7 @@
 import type { IncomingMessage, Server } from 'node:http'
 import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
+import { setTimeout } from 'node:timers'
 import type { ClusterRing } from '../../index.js'
 import { supportsPreSharedKeys } from '../../network/transport/internal.js'
 import {
@@ -11,6 +12,7 @@ import {
   tlsKeysOf,
 } from './peer-tls.js'
 import { acceptTunnels } from './tunnels.js'
+import { endUpgraded } from './upgraded-connection.js'
 
 /** The first byte of a TLS handshake. No HTTP request starts with that byte. */
 const HANDSHAKE_BYTE = 0x16
@@ -32,7 +34,8 @@ export class PeerGate {
   private readonly ring: ClusterRing
   /** Whether connections are encrypted at all. A simulation skips TLS. */
   private readonly isEncrypting: boolean
-  private readonly encrypted = new WeakSet<Duplex>()
+  /** The encrypted connections, each with a function that returns whether its key is still valid. */
+  private readonly encrypted = new WeakMap<Duplex, () => boolean>()
   /** The connections that have presented neither a key nor the token, with the oldest first. */
   private readonly unproven = new Set<Duplex>()
   /** The connections that the HTTP server has not received yet. */
@@ -46,11 +49,23 @@ export class PeerGate {
 
   /** Returns whether a request that carries `token` has been forwarded by a member. */
   isFromPeer({ socket }: IncomingMessage, token: unknown): boolean {
-    if (token !== this.ring.peers.tokens.own) return false
-    if (this.encrypted.has(socket)) return true
-    if (!this.acceptsPlaintext()) return false
+    if (token === undefined) return false
+    const { own, previous } = this.ring.peers.tokens
+    const hasValidKey = this.encrypted.get(socket)
+    // A valid key proves more than the token, so its holder need not wait for the new token.
+    if (hasValidKey !== undefined) return (token === own || token === previous) && hasValidKey()
+    if (token !== own || !this.acceptsPlaintext()) return false
     this.unproven.delete(socket)
     return true
+  }
+
+  /**
+   * Returns whether `isFromPeer` has rejected a request only because a key has been removed. Its sender
+   * expects a member's responses, so the request must not be served as that of a client.
+   */
+  isOutdated({ socket }: IncomingMessage, token: unknown): boolean {
+    if (token === undefined) return false
+    return token === this.ring.peers.tokens.previous || this.encrypted.get(socket)?.() === false
   }
 
   /**
@@ -65,7 +80,7 @@ export class PeerGate {
       server.on('connection', (socket) => socket instanceof Socket && this.awaitProof(socket))
     }
     return acceptTunnels(this.ring, (socket) => {
-      this.encrypted.add(socket)
+      this.encrypted.set(socket, () => !socket.isRetired)
       server.emit('connection', socket)
     })
   }
@@ -89,10 +104,11 @@ export class PeerGate {
       parseHttp.call(server, socket)
     }
     const startHandshake = createTlsAcceptor(keys, {
-      accept: (secure, raw) => {
+      accept: (secure, raw, keyId) => {
         this.pending.delete(raw)
         this.unproven.delete(raw)
-        this.encrypted.add(secure)
+        this.encrypted.set(secure, () => keys.has(keyId))
+        this.closeWithKey(secure, keys, keyId)
         serve(secure)
       },
       reject: () => peers.countMalformed(),
@@ -115,6 +131,19 @@ export class PeerGate {
         }
       })
     })
+  }
+
+  /** The HTTP server closes the connection earlier, once it is idle or has carried a refusal. */
+  private closeWithKey(socket: Socket, keys: PeerPortKeys, keyId: string): void {
+    const check = (): void => {
+      if (keys.has(keyId)) return
+      stop()
+      endUpgraded(socket)
+      setTimeout(() => socket.destroy(), this.ring.peers.drainMs).unref()
+    }
+    const stop = keys.onChange(check)
+    socket.once('close', stop)
+    check()
   }
 
   /** A member whose connection is closed here has not been acknowledged, so the member retries. */

@@ -33,7 +33,10 @@ export class TunnelSocket extends Duplex {
   readonly listener: LinkListener = {
     receive: (frame) => this.receive(frame),
     closed: (end) => this.onLinkClosed(end),
+    retire: () => void (this.isRetired = true),
   }
+  /** Whether the tunnel must accept no further requests. See `LinkListener.retire`. */
+  isRetired = false
   bytesRead = 0
   bytesWritten = 0
   connecting = true

@@ -7,6 +7,10 @@ const TOPIC = 'token'
 /** The body of a request whose sender keeps the token inside encrypted connections. Otherwise, it is empty. */
 const ENCRYPTED_USE = Uint8Array.of(1)
 
+function newToken(): string {
+  return randomBytes(18).toString('base64url')
+}
+
 interface TokenMessenger {
   callInternal(to: string, topic: string, body: Uint8Array): Promise<Uint8Array>
   readonly handlers: Pick<HandlerRegistry, 'addInternal'>
@@ -17,8 +21,10 @@ interface TokenMessenger {
  * for example in HTTP requests. A member reveals its token only to live members.
  */
 export class PeerTokens {
-  /** This member's token. A request that carries it must have come from a member of the cluster. */
-  readonly own: string = randomBytes(18).toString('base64url')
+  private token = newToken()
+  /** @internal The token that `replace` has replaced, which peers use until they learn of the change. */
+  previous: string | undefined
+  private isRevealed = false
   private readonly messenger: TokenMessenger
   private readonly roster: Pick<MemberRoster, 'get' | 'live'>
   private readonly plaintextPeers: Pick<PlaintextPeers, 'add' | 'exist'>
@@ -42,8 +48,29 @@ export class PeerTokens {
     this.plaintextPeers = plaintextPeers
     messenger.handlers.addInternal(TOPIC, (use, from) => {
       if (use.length === 0) plaintextPeers.add(from)
+      this.isRevealed = true
       return Buffer.from(this.own)
     })
+  }
+
+  /**
+   * This member's token. A request that carries it must have come from a member of the cluster. The token
+   * changes when an encryption key is removed.
+   */
+  get own(): string {
+    return this.token
+  }
+
+  /**
+   * @internal Replaces the token if a peer has it, and returns whether it did. The caller must then raise
+   * this member's incarnation, which makes the peers fetch the token again.
+   */
+  replace(): boolean {
+    if (!this.isRevealed) return false
+    this.isRevealed = false
+    this.previous = this.token
+    this.token = newToken()
+    return true
   }
 
   /** @internal Whether a peer may still send this member's token outside gyre's encrypted connections. */
