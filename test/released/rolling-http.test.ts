@@ -11,11 +11,12 @@ import { WebSocket } from 'ws'
 import '../support/children.js'
 import { newKey } from '../../lib/index.js'
 import { freePort } from '../support/free-port.js'
+import { rounds } from '../support/rounds.js'
 import { until } from '../support/until.js'
 import { echoRequest, echoSocket } from './echo.js'
 import { built, nameOf, PREVIOUS_RELEASE } from './releases.js'
 
-// Updates members with keys and rolls them back, while they forward requests and WebSockets. Each successor
+// Updates members with and without keys and rolls them back, while they forward requests and WebSockets. Each successor
 // listens on the ports of its predecessor.
 
 interface Place {
@@ -45,7 +46,13 @@ const sidecar: Program = async (t, { id, bind, seeds, key, port }, dir) => {
   const service = { url, listen: `127.0.0.1:${port}`, key: 'path 1', slots: 16 }
   const [config, keyFile] = [join(dir, `${id}.yaml`), join(dir, `${id}.key`)]
   writeFileSync(keyFile, key, { mode: 0o600 })
-  const settings = { id, bind, seed: seeds.split(','), 'key-file': keyFile, service }
+  const settings = {
+    id,
+    bind,
+    seed: seeds.split(','),
+    ...(key && { 'key-file': keyFile }),
+    service,
+  }
   writeFileSync(config, JSON.stringify(settings))
   return (build) => [join(build, 'dist/lib/cli/main.js'), 'agent', '--config', config]
 }
@@ -79,10 +86,15 @@ const CLIENTS = [
 
 t.setTimeout(300_000)
 t.jobs = 2
-for (const [name, program] of Object.entries({ 'web services': webService, sidecars: sidecar })) {
+for (const [name, program, key] of [
+  ['web services', webService, newKey()],
+  ['sidecars', sidecar, newKey()],
+  ['web services without keys', webService, ''],
+  ['sidecars without keys', sidecar, ''],
+].slice(0, rounds(4, 3))) {
   const title = `${name} of ${nameOf(PREVIOUS_RELEASE)} are updated and rolled back without a failed request`
   t.test(title, { timeout: 240_000 }, async (t) => {
-    const [dir, key, old] = [t.testdir(), newKey(), built(PREVIOUS_RELEASE)]
+    const [dir, old] = [t.testdir(), built(PREVIOUS_RELEASE)]
     const binds: string[] = []
     for (const _ of IDS) binds.push(`127.0.0.1:${await freePort()}`)
     const members = []

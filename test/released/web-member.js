@@ -1,5 +1,5 @@
 // One process of a web service that echoes requests and WebSocket messages, using the gyre build in FOLDER:
-// `node web-member.js FOLDER ID BIND SEEDS KEY PORT PEER_PORT`.
+// `node web-member.js FOLDER ID BIND SEEDS KEY PORT PEER_PORT`. KEY may be empty.
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
@@ -12,7 +12,7 @@ const load = (entry) => import(pathToFileURL(join(folder, exports[entry].default
 const { joinCluster } = await load('.')
 const { gracefulStop, httpOnRing, pathPart } = await load('./http')
 
-const cluster = await joinCluster({ id, bind, keys, seeds: seeds.split(',') })
+const cluster = await joinCluster({ id, bind, keys: keys || undefined, seeds: seeds.split(',') })
 const ring = cluster.ring('web', { slots: 16 })
 const options = { keyOf: pathPart(1), upgrade: echoSocket(id), peerPort: Number(peerPort) }
 const listener = httpOnRing(ring, options, echoRequest(id))

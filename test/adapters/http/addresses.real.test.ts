@@ -96,7 +96,7 @@ t.test(
   'the peer port serves only members, only on the bind address, until the ring closes',
   async (t) => {
     const [a, b] = await nodes(t, 2)
-    serve(b)
+    serve(b, { tls: false })
     const port = await peerPortOf(a, 'm1')
     const start = `GET ${pathOf(a.ring, 'm1')} HTTP/1.1\r\n`
     for (const rest of ['host: x\r\n\r\n', 'host: x\r\ngyre-peer: wrong\r\n\r\n', UPGRADE])
@@ -262,7 +262,7 @@ t.test('a forwarded request can finish after its owner has freed the peer port',
     response.end('late')
   })
   const port = await peerPortOf(a, 'm1')
-  const headers = { 'gyre-peer': b.ring.peers.tokens.own }
+  const headers = { 'gyre-peer': await a.ring.peers.tokens.of('m1') }
   const response = await fetch(`http://127.0.0.1:${port}${pathOf(a.ring, 'm1')}`, { headers })
   t.equal(await response.text(), 'late')
 })

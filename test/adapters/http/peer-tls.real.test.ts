@@ -113,6 +113,7 @@ function withKey(keys, identity = keys.activeId(), psk = keys.derive(keys.active
 for (const [path, isReadable] of [
   ['port', true],
   ['tls', false],
+  ['user', false],
 ]) {
   t.test(
     `the wire of "${path}" ${isReadable ? 'shows' : 'hides'} secrets and the token`,

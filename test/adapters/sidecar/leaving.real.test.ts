@@ -63,7 +63,7 @@ t.test(
     const address = `http://${sidecar.endpoint}${pathOf(ring, 'one')}`
     t.equal((await fetch(address)).headers.get('connection'), 'keep-alive')
     stopping.abort()
-    const headers = { 'gyre-peer': ring.peers.tokens.own }
+    const headers = { 'gyre-peer': await two.ring('web').peers.tokens.of('one') }
     const forwarded = await fetch(`http://${sidecar.endpoint}/other`, { headers })
     t.equal(forwarded.headers.get('connection'), 'keep-alive', 'a peer needs no new handshake')
     const asked = fetch(address)
