@@ -1,6 +1,7 @@
 import t from 'tap'
 import * as core from '../../../../lib/membership/core/index.js'
-import { World } from '../../../../sim/world/world.js'
+import { median } from '../../../self-tests/experiments/experiment.js'
+import { zoneLatency } from '../../../self-tests/experiments/zone-faults.js'
 import { claim, Rig } from '../rig.js'
 
 const { EVIDENCE, SUSPECT } = core
@@ -53,21 +54,13 @@ t.test('a member that loses packets sends no extra probes', async (t) => {
 })
 
 t.test('all survivors know every verdict of a lost zone within 3.5 s in the median', async (t) => {
-  for (const nodes of [30, 99]) {
-    const times = [1, 2, 3].map((seed) => {
-      const world = new World({ nodes, seed })
-      let verdicts = 0
-      world.observe({
-        changed(_observer, subject, _from, to) {
-          if (to === core.FAULTY) verdicts += subject % 3 === 0 ? 1 : NaN
-        },
-      })
-      world.run(3_000 + 137 * seed)
-      const lostAt = world.time
-      for (let node = 0; node < nodes; node += 3) world.crash(node)
-      world.runUntil(() => verdicts === (2 * nodes * nodes) / 9, 10_000)
-      return (world.time - lostAt) / 1_000
-    })
-    t.ok(times.toSorted((a, b) => a - b)[1] <= 3_500, `${nodes} members: ${times.join(', ')} ms`)
+  for (const nodes of [30, 100]) {
+    const seconds = [1, 2, 3].map((seed) => zoneLatency(nodes, seed))
+    t.ok(median(seconds) <= 3.5, `${nodes} members: ${seconds.join(', ')}`)
   }
+})
+
+t.test('timers that are up to 25 ms late do not stop the search', async (t) => {
+  const seconds = [1, 2, 3, 4, 5].map((seed) => zoneLatency(30, seed, 25))
+  t.ok(Math.max(...seconds) <= 4.5, seconds.join(', '))
 })
