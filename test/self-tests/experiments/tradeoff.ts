@@ -5,6 +5,7 @@ import { others } from '../../../sim/plans/plan.js'
 import * as E from './experiment.js'
 import { crashLatency } from './crash-latency.js'
 import { DetectionRecorder } from './detection-recorder.js'
+import { falseDeathsByCut, zoneLatency, ZONES } from './zone-faults.js'
 
 // Measures the cost of fast failure detection: how long a process can be paused or partitioned
 // before it is declared dead.
@@ -26,6 +27,9 @@ const EVERY_MS = 4_000
  */
 const TOLERATED_MS = 2_000
 const LOSS = 0.3
+/** The sizes at which whole zones fail, and the time in which the `lan` profile must detect a lost zone. */
+const FLEETS = [30, 100, 300, 1_000]
+const ZONE_LIMIT_S = 3.5
 
 /** A pause that is longer than any detection time, which simulates a permanent hang. */
 const FOR_EVER_MS = 1_000_000
@@ -90,15 +94,33 @@ function longestTolerated(killed: (ms: number) => number): number {
   return first < 0 ? (PAUSES.at(-1) as number) : (PAUSES[first - 1] ?? 0)
 }
 
+/** Measures the `lan` profile in a fleet that loses a zone, or in which a zone or a half is cut off. */
+function measureFleet(nodes: number, trials: number, firstSeed: number): E.Row[] {
+  const seeds = Array.from({ length: trials }, (_, trial) => firstSeed + trial)
+  const times = seeds.map((seed) => zoneLatency(nodes, seed))
+  const lost = `${nodes} nodes: time until all survivors detect a lost zone`
+  const harmfulCuts = (part: string, parts: number): E.Row => {
+    const harmful = seeds.filter((seed) => falseDeathsByCut(nodes, parts, TOLERATED_MS, seed) > 0)
+    const what = `${nodes} nodes with metadata: cuts of ${part} for 2 s with a false positive, of ${trials}`
+    return E.atMost(what, 0, harmful.length)
+  }
+  return [
+    E.atMost(`${lost} (median, in seconds)`, ZONE_LIMIT_S, E.median(times)),
+    E.ungated(`${lost} (maximum, in seconds)`, E.percentile(times, 1)),
+    harmfulCuts('a zone', ZONES),
+    harmfulCuts('half of the nodes', 2),
+  ]
+}
+
 export const tradeoff: E.Experiment = {
   name: 'detection-tradeoff',
   says: 'measures how suspicionMult affects detection time and tolerance for pauses and partitions',
   source: 'gyre',
   expected:
-    'the "lan" profile detects a hung process twice as fast as memberlist, and tolerates 30 % packet loss, a 2 s pause or a 2 s partition',
-  takes: { crashes: 100, minutes: 4, largest: 32 },
-  tiny: { crashes: 4, minutes: 0.1, largest: 8 },
-  measure({ crashes, minutes, largest }, seed) {
+    'the "lan" profile detects a hung process twice as fast as memberlist and a lost zone within 3.5 s, and tolerates 30 % packet loss, a 2 s pause or a 2 s partition',
+  takes: { crashes: 100, minutes: 4, trials: 10, largest: 100 },
+  tiny: { crashes: 4, minutes: 0.1, trials: 1, largest: 8 },
+  measure({ crashes, minutes, trials, largest }, seed) {
     const rows: E.Row[] = []
     for (const nodes of [8, 32].filter((n) => n <= largest)) {
       const measureProfile = (profile: core.EngineProfile, protocol: Protocol): number[] => {
@@ -162,6 +184,9 @@ export const tradeoff: E.Experiment = {
           (TOLERATED_MS - lanCutMs) / 1e3,
         ),
       )
+    }
+    for (const nodes of FLEETS.filter((n) => n <= largest)) {
+      rows.push(...measureFleet(nodes, trials, seed))
     }
     return rows
   },
