@@ -20,9 +20,11 @@ const randomText = (length) =>
     .map(() => Math.floor(36 * Math.random()).toString(36))
     .join('')
 
-function shuffled(values) {
-  const keyed = values.map((value) => [Math.random(), value])
-  return keyed.sort(([one], [other]) => one - other).map(([, value]) => value)
+/** Returns up to `count` of the values, in random order. */
+function sample(values, count) {
+  const rest = [...values]
+  const take = () => rest.splice(Math.floor(Math.random() * rest.length), 1)[0]
+  return range(Math.min(count, values.length)).map(take)
 }
 
 export class Deployment {
@@ -55,7 +57,7 @@ export class Deployment {
     const { world, size } = this
     const [maxPods, minReady] = [size + Math.ceil(size / 4), size - Math.floor(size / 4)]
     const revision = randomText(10)
-    const old = shuffled(this.running)
+    const old = sample(this.running, Infinity)
     const [starts, stops] = [[], []]
     let ready = 0
     const replace = async () => {
@@ -81,14 +83,19 @@ export class Deployment {
   /** Starts a pod on the emptiest machine, and resolves when the pod is ready. */
   async startPod(revision) {
     const { world, running, service } = this
-    const podsOn = (machine) => running.filter((pod) => pod.machine === machine).length
-    const [machine] = shuffled(this.machines).sort((one, other) => podsOn(one) - podsOn(other))
+    const podsByMachine = Map.groupBy(running, ({ machine }) => machine)
+    const podsOn = (machine) => podsByMachine.get(machine)?.length ?? 0
+    const fewest = Math.min(...this.machines.map(podsOn))
+    const [machine] = sample(
+      this.machines.filter((one) => podsOn(one) === fewest),
+      1,
+    )
     const index = this.pods.length
     const id = `shop-api-${revision}-${randomText(5)}`
     const pod = { id, index, machine, node: world.node(index), phase: 'starting' }
     this.pods.push(pod)
-    const peers = index < SEEDS ? range(SEEDS) : shuffled(running).map((peer) => peer.index)
-    const seeds = peers.slice(0, SEEDS).map((peer) => world.node(peer).endpoint)
+    const peers = index < SEEDS ? range(SEEDS) : sample(running, SEEDS).map((peer) => peer.index)
+    const seeds = peers.map((peer) => world.node(peer).endpoint)
     const logger = { debug() {}, info() {}, warn() {}, error() {} }
     pod.cluster = await world.join(index, { id, seeds, keys: KEY, logger, ...machine })
     pod.node.run(() => service.open(pod))

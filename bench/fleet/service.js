@@ -58,6 +58,8 @@ export class Service {
         states.delete(pod)
         return writes && encode(writes)
       },
+      // Without this hook, the slots of a lost zone would wait for `hangMs`, in case their state returns.
+      invalidate: ({ slot }) => records[slot].states.get(pod)?.clear(),
     })
     ring.each(({ slot, signal }) => {
       this.workerStarted(pod, records[slot])
