@@ -133,7 +133,8 @@ async function withCluster({ system, nodes, profile, program }, work) {
       const args = [EMBEDDED_MEMBER, id, profile, keyFile].concat(seed ?? [])
       return new MemberProcess(id, process.execPath, args)
     },
-    memberlist: (id, seed) => new MemberProcess(id, program, [id, `${port++}`].concat(seed ?? [])),
+    memberlist: (id, seed) =>
+      new MemberProcess(id, program, [id, `127.0.0.1:${port++}`].concat(seed ?? [])),
     serf: (id, seed) => new SerfProcess(id, port++, seed),
   }[system]
   const cluster = new ProcessCluster(startMember)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"net"
 	"os"
 	"strconv"
 	"time"
@@ -27,12 +28,13 @@ func report(node *memberlist.Node, state string) {
 	fmt.Println(string(line))
 }
 
-// The arguments are the member's name, its port and, optionally, the address of a seed.
+// The arguments are the member's name, its address and, optionally, the address of a seed.
 func main() {
-	port, _ := strconv.Atoi(os.Args[2])
+	host, portText, _ := net.SplitHostPort(os.Args[2])
+	port, _ := strconv.Atoi(portText)
 	config := memberlist.DefaultLANConfig()
 	config.Name = os.Args[1]
-	config.BindAddr, config.BindPort, config.AdvertisePort = "127.0.0.1", port, port
+	config.BindAddr, config.BindPort, config.AdvertisePort = host, port, port
 	config.Logger = log.New(io.Discard, "", 0)
 	config.Events = events{}
 	list, err := memberlist.Create(config)
@@ -44,6 +46,6 @@ func main() {
 			log.Fatal(err)
 		}
 	}
-	fmt.Printf(`{"event":"ready","endpoint":"127.0.0.1:%d"}`+"\n", port)
+	fmt.Printf(`{"event":"ready","endpoint":"%s"}`+"\n", os.Args[2])
 	select {}
 }

@@ -82,15 +82,19 @@ An embedded member uses more CPU time in its first minute, because V8 runs two f
     note: 'The entities use the memory store.',
   },
   {
+    heading: 'How quickly is a lost zone detected?',
+    benchmark: 'lost-zone',
+  },
+  {
     heading: 'What does a fleet cost?',
     benchmark: 'fleet',
     part: 'medium',
     note: `The simulator runs a whole service with \`keys\`, three zones, workers, carried state and requests. In a rollout, a slot moves about twice, because it can go to an old member, or to a new
 member before its final owner has started. The slots of a lost zone restart empty, because carried state has no backup.
-They wait until their owner is declared faulty, and the last of those verdicts varies by seconds with the order of the probes. [Many hosts](../docs/reference/limits.md#many-hosts) explains the costs that grow.`,
+They wait until their owner is declared faulty. [Many hosts](../docs/reference/limits.md#many-hosts) explains the costs that grow.`,
   },
   {
-    heading: 'What changes with 300 members?',
+    heading: 'What changes in the largest fleet?',
     benchmark: 'fleet',
     part: 'large',
     note: 'This is the largest whole service that has been tested. To measure it, add `-- --set parts=large` to the command.',
