@@ -251,7 +251,7 @@ t.test('the peer port accepts only TLS 1.3 with an installed key', async (t) => 
   for (const session of sessions) {
     t.equal(await knock(port, { session }), 'refused', 'a session of that key cannot be resumed')
   }
-  t.equal(await text(socket.end('open')), 'open port', 'an open connection survives the rotation')
+  t.equal(await text(socket), '', 'an upgraded connection of that key is closed')
   t.same([await ask(), faults], [`200 ${SECRET} port`, []])
 })
 

@@ -79,7 +79,7 @@ for (const [path, rule] of Object.entries(PATHS)) {
         t.same([failures.slice(0, 5), stored, calls > 300], [[], added, true], `seed ${seed}`)
         const { dialer } = clusters[1].components
         t.same(
-          [dialer.isDoubtful('node-2'), dialer.relayTo('node-2') !== undefined],
+          [dialer.detours > 0, dialer.relayTo('node-2') !== undefined],
           [path !== 'direct', path === 'relayed'],
         )
         await world.sleep(12_000)
