@@ -1,5 +1,12 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { runTrial } from './trial.js'
+import { entities, memoryStore } from '../../../lib/entities/index.js'
+import { limit } from '../../../sim/network/rules.js'
+import { never } from '../members.js'
+import { range } from '../queues/queues.js'
+import { Cell, runTrial } from './trial.js'
+
+/** Makes the copying of the sessions take longer than the restart of any work. */
+const SLOW_LINKS = { bytesPerSecond: 200_000, queueBytes: Infinity }
 
 interface Rule {
   /** The kinds of work for which the rule cannot hold, with the reasons. */
@@ -9,6 +16,35 @@ interface Rule {
 
 /** The rows of the table. */
 export const RULES: Readonly<Record<string, Rule>> = {
+  'work that ends two processes loses no data of the memory store': {
+    gaps: { worker: 'gyre cannot tell that a restarted worker repeats earlier work' },
+    holds(kind) {
+      const crashed: number[] = []
+      function work({ trial, index }) {
+        if (crashed.length === 2) return undefined
+        crashed.push(index)
+        trial.world.kill(index)
+        return never()
+      }
+      function open(host) {
+        const options = { store: memoryStore(), ring: { slots: 32 } }
+        host.sessions = entities(host.cluster, 'sessions', Cell, options)
+      }
+      const onAll = (host, call) =>
+        host.run(() => Promise.all(range(100).map((at) => call(host.sessions.get(`s${at}`)))))
+      return runTrial(kind, { nodes: 5, work, open }, async (trial) => {
+        const { world, hosts } = trial
+        await onAll(hosts[0], (session) => session.set('x'.repeat(10_000)))
+        world.rule(limit(SLOW_LINKS))
+        await trial.begin()
+        await world.until(() => crashed.length === 2, 15_000)
+        await world.sleep(1_000)
+        const survivor = hosts.find(({ index }) => !crashed.includes(index))
+        return (await onAll(survivor, (session) => session.size())).every(Boolean)
+      })
+    },
+  },
+
   'work starts in a clean async context': {
     holds(kind) {
       const user = new AsyncLocalStorage<string>()
