@@ -29,7 +29,7 @@ export function recordCallId(host: LaneHost, { turn, outcome, isChanged }: Finis
   // Another run of a method with nested calls would receive their old results.
   const isBrief = typeof outcome !== 'string' && turn.nested === undefined
   const ttlMs = call.inheritedTtlMs ?? (isBrief ? errorTtlOf(definition) : definition.callIdTtlMs)
-  record.logs = withCall(record.logs, finished, host.wallMs(), ttlMs)
+  record.logs = withCall(record.logs, finished, host.wallMs(), ttlMs, definition.callIdTtlMs)
   if (record.state === '') {
     record.placeholder = turn.placeholder
     record.version = definition.version

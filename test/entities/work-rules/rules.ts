@@ -45,6 +45,51 @@ export const RULES: Readonly<Record<string, Rule>> = {
     },
   },
 
+  'an error on which the work has acted is kept': {
+    gaps: { worker: 'gyre cannot tell that a restarted worker repeats earlier work' },
+    // The work falls back to a card, and then fails for 70 s. The wallet is topped up meanwhile.
+    holds(kind) {
+      const payments: string[] = []
+      let ageMs = () => 0
+      function act(name: string) {
+        if (name === 'wallet' && ageMs() < 10_000) throw new Error('no funds')
+        payments.push(name)
+      }
+      async function work({ cells }) {
+        const pay = (name: string) => cells.get(name, { callId: 'bill' }).act(name)
+        await pay('wallet').catch(() => pay('card'))
+        if (ageMs() < 70_000) throw new Error('the mail server is down')
+      }
+      return runTrial(kind, { work, act }, async (trial) => {
+        const { world } = trial
+        await trial.begin()
+        const startedAt = world.now
+        ageMs = () => world.now - startedAt
+        while (!trial.isDone && ageMs() < 160_000) await world.sleep(1_000)
+        return payments.join() === 'card'
+      })
+    },
+  },
+
+  'an error that the work has passed on is forgotten': {
+    gaps: {
+      call: 'an id remembers the error of a method with nested calls',
+      worker: 'gyre cannot tell that a restarted worker repeats earlier work',
+    },
+    holds(kind) {
+      let isDown = true
+      const act = () => isDown && Promise.reject(new Error('down'))
+      const work = ({ cells }) => cells.get('key', { callId: 'bill' }).act()
+      return runTrial(kind, { work, act }, async (trial) => {
+        await trial.begin()
+        await trial.world.sleep(1_000)
+        isDown = false
+        await trial.world.sleep(20_000)
+        return trial.isDone
+      })
+    },
+  },
+
   'work starts in a clean async context': {
     holds(kind) {
       const user = new AsyncLocalStorage<string>()
