@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { entities, memoryStore } from '../../../lib/entities/index.js'
+import { entities, memoryStore, queue } from '../../../lib/entities/index.js'
 import { limit } from '../../../sim/network/rules.js'
-import { never } from '../members.js'
+import { never, sleep } from '../members.js'
 import { range } from '../queues/queues.js'
 import { Cell, runTrial } from './trial.js'
 
@@ -85,6 +85,23 @@ export const RULES: Readonly<Record<string, Rule>> = {
         await trial.world.sleep(1_000)
         isDown = false
         await trial.world.sleep(20_000)
+        return trial.isDone
+      })
+    },
+  },
+
+  'a nested BUSY is no outcome': {
+    holds(kind) {
+      function open(host) {
+        const options = { ...host.options, maxJobs: 1 }
+        host.full = queue(host.cluster, 'full', (ms: number) => sleep(ms), options)
+      }
+      const work = ({ full }) => full.get('key').add(0)
+      return runTrial(kind, { work, open }, async (trial) => {
+        const [host] = trial.hosts
+        await host.run(() => host.full.get('key').add(8_000))
+        await trial.begin()
+        await trial.world.sleep(30_000)
         return trial.isDone
       })
     },
