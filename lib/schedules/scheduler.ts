@@ -62,7 +62,7 @@ export class Scheduler implements ScheduleEnv {
     this.cluster = cluster
     this.store = store
     const options = { store, env: this, canRunTask, knowsTask, ring: { slots: SLOTS } }
-    this.type = entities(cluster, TYPE, ScheduleEntity, options)
+    this.type = entities(cluster, TYPE, ScheduleEntity, { ...options, hasFiniteTasks: true })
     const { ring } = this.type
     const { peers } = ring
     const wake = (): void => {

@@ -14,6 +14,20 @@ interface Rule {
   holds(kind: string): Promise<boolean>
 }
 
+/** The last step of the work calls entities on all members, which have no other work. */
+function finishesInStop(kind: string, nodes: number): Promise<boolean> {
+  let saves = 0
+  async function work({ cells }) {
+    await sleep(3_000)
+    await Promise.all(range(20).map((at) => cells.get(`c${at}`).act()))
+  }
+  return runTrial(kind, { nodes, work, act: () => void saves++ }, async (trial) => {
+    await trial.begin()
+    await Promise.all(trial.hosts.map(({ cluster, run }) => run(() => cluster.leave())))
+    return saves === 20
+  })
+}
+
 /** The rows of the table. */
 export const RULES: Readonly<Record<string, Rule>> = {
   'work that ends two processes loses no data of the memory store': {
@@ -105,6 +119,16 @@ export const RULES: Readonly<Record<string, Rule>> = {
         return trial.isDone
       })
     },
+  },
+
+  'work can finish its calls while the only member stops': {
+    gaps: { task: 'a task may never end, so it is aborted' },
+    holds: (kind) => finishesInStop(kind, 1),
+  },
+
+  'work can finish its calls while all members stop': {
+    gaps: { task: 'a task may never end, so it is aborted' },
+    holds: (kind) => finishesInStop(kind, 3),
   },
 
   'work starts in a clean async context': {
