@@ -1,7 +1,8 @@
 import t from 'tap'
-import { Entity } from '../../../lib/entities/index.js'
-import { errorOf, sleep, withMembers } from '../members.js'
-import { openQueue } from './queues.js'
+import { Entity, memoryStore } from '../../../lib/entities/index.js'
+import { simulate } from '../../../sim/index.js'
+import { Members, errorOf, sleep, withMembers } from '../members.js'
+import { openQueue, range } from './queues.js'
 
 t.test('an id remembers a nested BUSY to which its method has reacted with a further call', (t) =>
   withMembers(1, async (members, world) => {
@@ -29,5 +30,62 @@ t.test('an id remembers a nested BUSY to which its method has reacted with a fur
     await world.sleep(5_000)
     t.match(await order(), { code: 'BUSY' })
     t.same([await accounts.get('wallet').change(0), (await jobs.get('a').status()).jobs], [0, 0])
+  }),
+)
+
+t.test('a job can add its successor to a key that clients have filled', (t) =>
+  withMembers(1, async (members, world) => {
+    const done = []
+    async function handler(page, { key, id }) {
+      await sleep(100)
+      if (page < 2) await jobs.get(key, { callId: id }).add(page + 1)
+      done.push(page)
+    }
+    const [jobs] = await openQueue(members, handler, { maxJobs: 3 })
+    const errors = await Promise.all(range(4).map(() => errorOf(jobs.get('a').add(0))))
+    t.match(errors.filter(Boolean), { length: 1, 0: { code: 'BUSY' } })
+    await world.sleep(2_000)
+    t.same(done, [0, 0, 0, 1, 1, 1, 2, 2, 2])
+  }),
+)
+
+t.test('the jobs of a queue can at most double its limit', (t) =>
+  withMembers(1, async (members, world) => {
+    async function crawl(_, { key }) {
+      await Promise.allSettled(range(3).map((link) => jobs.get(key).add(link)))
+      most = Math.max(most, (await jobs.get(key).status()).jobs)
+      await sleep(100)
+    }
+    let most = 0
+    const [jobs] = await openQueue(members, crawl, { maxJobs: 3 })
+    await jobs.get('a').add(0)
+    await world.sleep(2_000)
+    t.equal(most, 6)
+  }),
+)
+
+t.test('jobs can make their calls in a memory store that their backlog has filled', (t) =>
+  simulate({ nodes: 2, seed: 1 }, async (world) => {
+    const members = new Members(world, await world.joinAll({ maxMemoryBytes: 1_000_000 }))
+    class Usage extends Entity {
+      state = ''
+      note() {
+        this.state = 'x'.repeat(1_000)
+      }
+    }
+    let [accepted, finished] = [0, 0]
+    async function handler(_, { key, id }) {
+      await usage.get(key, { callId: id }).note()
+      finished++
+    }
+    const [usage] = await members.open('usage', Usage, { store: memoryStore() })
+    const [jobs] = await openQueue(members, handler, { store: memoryStore() })
+    await jobs.tasks.pause()
+    for (const bytes of [20_000, 2_000, 200])
+      while (!(await errorOf(jobs.get(`${accepted % 4}`).add('x'.repeat(bytes))))) accepted++
+    t.match(await errorOf(usage.get('client').note()), { code: 'BUSY' })
+    await jobs.tasks.resume()
+    await world.sleep(20_000)
+    t.equal(finished, accepted)
   }),
 )
