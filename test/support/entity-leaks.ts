@@ -67,6 +67,11 @@ function hostCounts(host: EntityHost): Count[] {
     // A run whose entity has moved is counted for a few seconds longer, which the check waits for.
     ['running tasks in limits', throttles.runs.size, running],
     [
+      'bytes of running tasks',
+      sum((work.tasks.backlog as any).running.values(), Number),
+      sum(counted, (one) => (one.uncount ? one.argumentBytes : 0)),
+    ],
+    [
       'admitted tasks',
       sum(throttles.allowances.values(), ({ admitted }: any) => admitted),
       sum(throttles.all, ({ admitted, allowances }: any) => admitted.size * allowances.length),

@@ -89,3 +89,21 @@ t.test('jobs can make their calls in a memory store that their backlog has fille
     t.equal(finished, accepted)
   }),
 )
+
+t.test('the arguments of running jobs take about a tenth of the heap', (t) =>
+  withMembers(1, async (members, world) => {
+    let [running, most, done] = [0, 0, 0]
+    const [jobs] = await openQueue(members, async () => {
+      most = Math.max(most, ++running)
+      await sleep(1_000)
+      running--
+      done++
+    })
+    members.clusters[0].memory.measured(20_000_000, 0)
+    await jobs.tasks.pause()
+    for (const key of range(30)) await jobs.get(`${key}`).add('x'.repeat(300_000))
+    await jobs.tasks.resume()
+    await world.sleep(6_000)
+    t.same([most, done], [7, 30])
+  }),
+)
