@@ -307,3 +307,23 @@ t.test('a listed call that has changed nothing may be omitted', async (t) => {
     t.same([await purchase, await paid()], ['bought', [0, 50]])
   })
 })
+
+t.test('a loop of nested changes rewrites its caller only when its list has doubled', async (t) => {
+  await withMembers(1, async (members) => {
+    class Room extends Entity<any> {
+      state = 0
+      async post() {
+        for (let at = 0; at < 300; at++) await this.env.wallets.get(`member ${at}`).charge(1)
+      }
+    }
+    await members.open('wallets', Wallet)
+    const [rooms] = await members.open('rooms', Room)
+    const listed: number[] = []
+    members.intercept.commit = (real, key, _, row) => {
+      if (key === 'room' && row) listed.push(row.data.match(/\[0,"\w+","0"\]/g)?.length ?? 0)
+      return real()
+    }
+    await rooms.get('room').post()
+    t.same(listed.slice(14), [15, 16, 32, 64, 128, 256, 0])
+  })
+})
