@@ -327,3 +327,22 @@ t.test('a loop of nested changes rewrites its caller only when its list has doub
     t.same(listed.slice(14), [15, 16, 32, 64, 128, 256, 0])
   })
 })
+
+t.test(
+  'an open turn for which its record has no room is still compared with its repetition',
+  async (t) => {
+    await withMembers(1, async (members) => {
+      charges = () => true
+      afterCharge = never
+      await members.open('wallets', Wallet)
+      const [shows] = await members.open('shows', Show, { timeoutMs: 100 })
+      const buy = (at: number) => shows.get('show', { callId: `${at}` }).buy(`wallet ${at}`)
+      for (let at = 0; at < 200; at++) await errorOf(buy(at)).then(() => sleep(100))
+      t.equal((await members.row('shows', 'show'))!.data.match(/"turn:/g)!.length, 128)
+      afterCharge = async () => {}
+      t.equal(await buy(0), 'bought')
+      for (const at of [1, 60, 199]) t.match(await errorOf(buy(at)), { code: 'CALL_LOST' })
+      t.equal(await buy(200), 'sold out')
+    })
+  },
+)
