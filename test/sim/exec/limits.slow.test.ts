@@ -246,3 +246,10 @@ t.test(
     t.match(spawnSync(BUN, ['-e', code], { encoding: 'utf8' }).stdout, /run the test on Node\.js/)
   },
 )
+
+t.test("an entry file without a logger prints gyre's warnings", async (t) => {
+  const code = `import { joinCluster } from 'gyre'
+    const cluster = await joinCluster()
+    cluster.ring('jobs', { slots: 1 }).each(() => { throw new Error('the worker is broken') })`
+  t.match(await running(t, { 'main.mjs': code }), [/^GyreWarning: .*the worker is broken/])
+})
