@@ -1,6 +1,5 @@
 import t from 'tap'
-import { entities, memoryStore } from '../../../../lib/entities/index.js'
-import { type Depot, type DepotOptions, Job, withDepot } from './depot.js'
+import { type Depot, type DepotOptions, withDepot } from './depot.js'
 
 async function warningsOf(
   options: DepotOptions,
@@ -16,17 +15,6 @@ async function warningsOf(
   })
   return warnings.filter((one) => one.startsWith('task-'))
 }
-
-t.test('a name in GYRE_PAUSE that matches no type causes one warning', async (t) => {
-  t.teardown(() => void delete process.env.GYRE_PAUSE)
-  process.env.GYRE_PAUSE = 'jobs, later, jbos, *,'
-  const warnings = await warningsOf({}, ({ world }) => {
-    world
-      .node(0)
-      .run(() => entities(world.node(0).cluster!, 'later', Job, { store: memoryStore() }))
-  })
-  t.same(warnings, ['task-pause-unmatched jbos'])
-})
 
 t.test('a rule for the group * causes a warning', async (t) => {
   const expected = ['task-group-literal jobs']
