@@ -1,8 +1,4 @@
-import {
-  LITERAL_STAR,
-  describeEmptyGroup,
-  describeUnknownName,
-} from '../lib/base/status/task-rule-text.ts'
+import { describeEmptyGroup, describeUnknownName } from '../lib/base/status/task-rule-text.ts'
 import { read } from './data.ts'
 import { ENTITY_TIMEOUT_MS, post } from './entity-route.ts'
 
@@ -109,7 +105,6 @@ export class TaskRequests {
     { rules }: RuleList,
   ): Promise<string | undefined> {
     if (group === undefined) return undefined
-    if (group === '*') return `the rule is stored, but ${LITERAL_STAR}`
     const rule = rules.find((one) => one.name === name && one.group === group)
     if (rule === undefined || rule.waitingTasks + rule.runningTasks > 0) return undefined
     return this.list({ group }, 1, Infinity).then(

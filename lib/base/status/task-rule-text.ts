@@ -11,10 +11,6 @@ interface DescribedRule {
 /** The units of a rate, with their lengths in seconds. */
 export const RATE_UNITS: Readonly<Record<string, number>> = { s: 1, min: 60, h: 3_600 }
 
-/** The warning about a rule for the group `*`. */
-export const LITERAL_STAR =
-  'the group "*" is not a wildcard, and selects only a group with that name; omit the group to select all tasks together'
-
 /** Describes a rule whose group may be misspelt. */
 export function describeEmptyGroup(group: string): string {
   return `the rule is stored, but no task was found in the group "${group}"; remove the rule if the group is misspelt`

@@ -25,6 +25,16 @@ export function selectorId({ name, group }: TaskSelector): string {
   return JSON.stringify([name, group])
 }
 
+/**
+ * Validates the group of a new rule.
+ * @throws GyreError `BAD_OPTION`
+ */
+export function checkGroup(context: string, group: string | undefined): void {
+  if (group !== '*') return
+  const advice = 'omit the group to select all tasks together'
+  throw badOption(`${context}: the group "*" is not a wildcard; ${advice}`)
+}
+
 /** @throws GyreError `BAD_OPTION` */
 export function checkQuantity(context: string, quantity: Quantity, value: unknown): void {
   if (value === 0) throw badOption(`${context}: ${quantity} cannot be 0; pause the tasks instead`)
@@ -48,6 +58,7 @@ export function resolveTaskLimits(type: string, limits: unknown, hasGroups: bool
     const isText = (text: unknown): boolean => text === undefined || typeof text === 'string'
     expect(isText(name) && isText(group), 'name and group to be strings')
     expect(hasGroups || group === undefined, 'no group, because the type has no taskGroup')
+    checkGroup(context, group)
     expect(given.length > 0, 'each limit to have running or rate')
     for (const quantity of given) checkQuantity(context, quantity, limit[quantity])
     return { name, group, running, rate }

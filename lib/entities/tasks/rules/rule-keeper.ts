@@ -1,5 +1,6 @@
 import { badOption } from '../../../base/error.js'
 import type { PeerClock } from '../../../index.js'
+import { checkGroup } from '../../definition/task-limits.js'
 import { EMPTY_BOOK, type RuleBook, type RuleEdit, editRules, isRuleBook } from './rule-book.js'
 import type { RuleTable } from './rule-table.js'
 
@@ -70,8 +71,10 @@ export class RuleKeeper {
       const old = isRuleBook(value) && value.revision >= this.book.revision ? value : this.book
       const rules = editRules(old.rules, edit, Math.floor(clock.wallMs()))
       isChanged = rules !== old.rules
-      if (rules.length > old.rules.length && (edit.name ?? edit.group) !== undefined)
+      if (rules.length > old.rules.length && (edit.name ?? edit.group) !== undefined) {
+        checkGroup('the rule was not stored', edit.group)
         checkSize(rules)
+      }
       // A time as the revision ranks an edit of a restored book above the books that the restore has lost.
       // An edit without a change is written too, because only a commit proves that the load was current.
       return (book = { revision: Math.max(old.revision + 1, Math.floor(clock.wallMs())), rules })
