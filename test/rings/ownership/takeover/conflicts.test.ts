@@ -129,6 +129,16 @@ t.test('an heir keeps the slots that it has used, and yields the others', async 
   t.match(a.described(), [{ slots: [1, 2] }], 'the loser receives the facts for its own verdict')
 })
 
+t.test("an heir's copy is the later one even if the heir's clock is behind", async (t) => {
+  const a = settledMember(['a', 'b', 'c'])
+  const origin = START_SECONDS + 60
+  const claims = [{ holder: 'b', term: BigInt(1_000 * origin) << 20n, slots: SLOTS }]
+  a.receive('b', { kind: 'claims', claims })
+  a.change('b', FAULTY)
+  a.claim('b')
+  t.match(a.described(), [{ copy: { origin: origin + 1 } }])
+})
+
 t.test('the winner learns what has run in the later copy', async (t) => {
   const a = heir(t)
   for (const use of Object.values(USE)) a.claim('b', { ...LATER, use })
