@@ -32,6 +32,7 @@ export const CLAIM_BOUNDS = {
   generation: { steps: 2, lost: 1, doubled: 0, late: 0, disasters: 0 },
   withdrawal: { steps: 4, lost: 1, doubled: 0, late: 0, disasters: 0 },
   deferral: { steps: 1, lost: 0, doubled: 0, late: 0, disasters: 0, stuck: 1 },
+  partition: { steps: 4, lost: 0, doubled: 0, late: 0, disasters: 0 },
 } as const
 const TITLES: Readonly<Record<Situation, string>> = {
   handoff: 'handoff of one slot in a ring with 3 voters',
@@ -40,6 +41,7 @@ const TITLES: Readonly<Record<Situation, string>> = {
   generation: 'a member inherits a slot from the previous generation in available mode',
   withdrawal: 'a withdrawn member hands off its slot in available mode',
   deferral: 'a handoff is deferred and retried in a ring with 3 voters',
+  partition: 'two owners of a slot meet after a partition in available mode',
 }
 /** Default for `--states`, the maximum number of states to visit, indexed by `--depth`. */
 const DEFAULT_STATE_LIMITS = [100_000, 100_000, 60_000, 1_000_000] as const

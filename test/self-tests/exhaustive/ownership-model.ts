@@ -23,7 +23,7 @@ const PLACEMENT_DELAY_STEPS = 3
 /**
  * The kinds of messages that never grant ownership of the slot in `majority` mode. The search delivers these
  * messages immediately. Exploring every order of delivery would multiply the number of states by
- * about 100. In a withdrawal, these messages keep their order too, but can be lost.
+ * about 100. In a withdrawal and after a partition, these messages keep their order too, but can be lost.
  */
 const INFORMATIONAL_KINDS: readonly RingMessage['kind'][] = ['claims', 'digest', 'taken']
 /**
@@ -35,6 +35,8 @@ const INERT_FIELDS: ReadonlySet<string> = new Set(['lastRound', 'grantedRounds']
 
 /** The term of the slot in the previous generation. */
 const INHERITED_TERM: Term = 1n << 40n
+/** How long the partition of the situation `partition` lasts. */
+const PARTITION_MS = 30_000
 /** The member that starts with the slot's state, in the situations that must keep that state. */
 const FIRST_CARRIERS: Partial<Record<Situation, Id[]>> = {
   generation: ['c'],
@@ -45,6 +47,7 @@ const FIRST_CARRIERS: Partial<Record<Situation, Id[]>> = {
 /**
  * A model of three members and one slot in a `Situation`, for use in an exhaustive search. Messages can
  * be delayed, lost or duplicated. In `majority` mode, a member can also crash or be partitioned.
+ * In `available` mode, a partition can heal.
  * The model runs the production code in lib/rings/ownership.
  */
 export class OwnershipModel implements Model<State> {
@@ -55,9 +58,11 @@ export class OwnershipModel implements Model<State> {
   private readonly hosts: Record<Id, OwnershipHost & SlotWork>
   private readonly views: Record<Id, RingView>
   private readonly options: OwnershipOptions
+  private readonly situation: Situation
 
   constructor(bounds: Bounds, situation: Situation = 'handoff') {
     const { environment } = this
+    this.situation = situation
     this.options = ['handoff', 'deferral'].includes(situation) ? OPTIONS : AVAILABLE_OPTIONS
     this.hosts = {
       a: environment.hostOf('a'),
@@ -90,6 +95,11 @@ export class OwnershipModel implements Model<State> {
       withdrawal: 'none',
       gone: '',
       cutOff: '',
+      returning: '',
+      apart: [],
+      patient: [],
+      users: [],
+      usurper: '',
       remaining: { steps: 0, lost: 0, doubled: 0, late: 0, disasters: 0, stuck: 0 },
       boots: 1,
       lastTerm: 0n,
@@ -125,11 +135,12 @@ export class OwnershipModel implements Model<State> {
   /** Yields every transition that is possible from this state. */
   *moves(state: State): Generator<Move<State>> {
     const { messages, pendingHooks, remaining, dueAt, deferring, gone, cutOff, now } = state
+    if (this.situation === 'partition' && state.returning === '') return yield* this.partitions()
     const updateIndex = messages.findIndex(({ message }) =>
       INFORMATIONAL_KINDS.includes(message.kind),
     )
     const isMajority = this.options.mode === 'majority'
-    if (updateIndex >= 0 && (isMajority || state.withdrawal !== 'none')) {
+    if (updateIndex >= 0 && (isMajority || state.withdrawal !== 'none' || state.returning !== '')) {
       yield ['an ownership update arrives', (next) => this.deliver(next, updateIndex, true)]
       if (!isMajority && remaining.lost > 0)
         yield ['an ownership update is lost', (next) => this.lose(next, updateIndex)]
@@ -168,6 +179,8 @@ export class OwnershipModel implements Model<State> {
     if (ticking) yield [`${ticking} ticks`, (next) => this.tick(next, ticking)]
     for (const id of state.unaware)
       yield [`${id} learns that c has opened the ring`, (next) => this.inform(next, id)]
+    for (const id of state.apart)
+      yield [`${id} learns that the partition has healed`, (next) => this.reunite(next, id)]
     const lost = IDS.find((id) => cutOff === id || dueAt[id] < 0)
     if (lost && gone !== lost)
       yield [`the other members declare ${lost} faulty`, (next) => this.markGone(next, lost)]
@@ -188,6 +201,7 @@ export class OwnershipModel implements Model<State> {
    * decreases (R7), and that the slot stays with its state.
    */
   broken(state: State): string | undefined {
+    if (this.situation === 'partition') return this.brokenVerdict(state)
     const acting = IDS.filter((id) => {
       const { heldSlots } = state.members[id]
       const held = heldSlots.get(0)
@@ -205,6 +219,42 @@ export class OwnershipModel implements Model<State> {
       return `R7: ${owner} owns the slot with ownership term ${term}, which is lower than the earlier term ${state.lastTerm}`
     state.lastTerm = term
     return undefined
+  }
+
+  /** Checks that both owners agree on the copy that remains, and that this is the right copy. */
+  private brokenVerdict(state: State): string | undefined {
+    if (state.usurper) return `${state.usurper} outbids the copy that must remain`
+    if (state.carriers?.length === 0) return 'the copy that must remain is discarded'
+    return undefined
+  }
+
+  /** Yields every partition that gives the slot a second owner, with every choice of used copies. */
+  private *partitions(): Generator<Move<State>> {
+    for (const [returning, heir] of [
+      ['a', 'b'],
+      ['c', 'c'],
+    ] as const) {
+      for (const users of [[], ['a'], [heir], ['a', heir]] as Id[][]) {
+        const name = `${returning} is partitioned, and [${users}] serve requests`
+        yield [name, (next) => this.partition(next, returning, heir, users)]
+      }
+    }
+  }
+
+  /** An absent owner loses its slot if the heir has used it, whereas an owner that was not absent loses nothing. */
+  private partition(state: State, returning: Id, heir: Id, users: readonly Id[]): void {
+    Object.assign(state, { returning, cutOff: returning, apart: IDS })
+    state.now += PARTITION_MS
+    this.notifyMembersChanged(state, IDS)
+    this.runStep(state)
+    if (!state.members[heir].heldSlots.has(0)) throw new Error(`${heir} has not taken the slot`)
+    state.carriers = [returning === 'a' && users.includes(heir) ? heir : 'a']
+    Object.assign(state, { users, cutOff: '' })
+  }
+
+  private reunite(state: State, id: Id): void {
+    state.apart = state.apart.filter((other) => other !== id)
+    this.notifyMembersChanged(state, [id])
   }
 
   private deliver(state: State, at: number, removes: boolean): void {
@@ -230,7 +280,7 @@ export class OwnershipModel implements Model<State> {
 
   private finish(state: State, at: number): void {
     const [{ who, what, from, move }] = state.pendingHooks.splice(at, 1)
-    if (what === 'drained') state.carriers &&= [who, from as Id]
+    if (what === 'drained' && state.carriers?.includes(who)) state.carriers = [who, from as Id]
     this.input(state, who, (one) => {
       return what === 'prepared'
         ? one.prepared(state.now, from, move)
@@ -361,12 +411,17 @@ export class OwnershipModel implements Model<State> {
     this.boot(state, 'a')
   }
 
+  /** Runs the ticks that are due, and delivers all messages. */
+  private runStep(state: State): void {
+    for (const id of IDS) if (state.dueAt[id] <= state.now) this.tick(state, id)
+    while (state.messages.length > 0) this.deliver(state, 0, true)
+  }
+
   /** Runs the members without faults until the handoff is about to begin. */
   private warmUp(state: State, situation: Situation): void {
     for (let step = 0; step < WARM_UP_STEPS; step++) {
-      for (const id of IDS) if (state.dueAt[id] <= state.now) this.tick(state, id)
-      while (state.messages.length > 0) this.deliver(state, 0, true)
-      if (step === WARM_UP_STEPS - PLACEMENT_DELAY_STEPS) {
+      this.runStep(state)
+      if (step === WARM_UP_STEPS - PLACEMENT_DELAY_STEPS && situation !== 'partition') {
         state.moved = true
         if (situation === 'withdrawal') state.withdrawal = 'hands-off'
         this.notifyMembersChanged(state, IDS)

@@ -37,8 +37,17 @@ export const OPTIONS: OwnershipOptions = {
  * - `withdrawal`: In `available` mode, `a` has withdrawn and hands the slot off to `b`, but its heir is
  *   `c`. The peers treat `a` as leaving until it clears its flag, and then as gone.
  * - `deferral`: As in `handoff`, but the state cannot be sent at the first attempt.
+ * - `partition`: In `available` mode, the owner `a` or the bystander `c` has been partitioned for so long that
+ *   the slot has two owners. Each of them may have used its copy, and the partition now heals.
  */
-export type Situation = 'handoff' | 'opening' | 'return' | 'generation' | 'withdrawal' | 'deferral'
+export type Situation =
+  | 'handoff'
+  | 'opening'
+  | 'return'
+  | 'generation'
+  | 'withdrawal'
+  | 'deferral'
+  | 'partition'
 
 /** The options of the situations in `available` mode, in which no member stalls. */
 export const AVAILABLE_OPTIONS: OwnershipOptions = {
@@ -110,6 +119,16 @@ export interface State {
   gone: Id | ''
   /** The member that is partitioned from all others, if any. */
   cutOff: Id | ''
+  /** The member that was partitioned in the situation `partition`, if that has happened yet. */
+  returning: Id | ''
+  /** The members that still treat the other side of that partition as faulty. */
+  apart: readonly Id[]
+  /** The members that wait for the refutation of a faulty member that has won the slot. */
+  patient: readonly Id[]
+  /** The members that have served a request in their copy of the slot. */
+  users: readonly Id[]
+  /** The member that has outbid a claim although its copy must lose, if any. */
+  usurper: Id | ''
   remaining: Record<keyof Bounds, number>
   boots: number
   /** The highest term in which any member has acted as the slot's owner. */

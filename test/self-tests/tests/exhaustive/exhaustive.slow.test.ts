@@ -1,5 +1,6 @@
 import t from 'tap'
 import { ClaimSync } from '../../../../lib/rings/ownership/claims/claim-sync.js'
+import { HeldCopies } from '../../../../lib/rings/ownership/claims/held-copies.js'
 import { OutgoingHandoffs } from '../../../../lib/rings/ownership/handoff/outgoing-handoffs.js'
 import { SlotHolder } from '../../../../lib/rings/ownership/handoff/slot-holder.js'
 import { TakeoverInquiry } from '../../../../lib/rings/ownership/takeover/takeover-inquiry.js'
@@ -40,6 +41,25 @@ for (const [situation, prototype, rule, violation] of [
     t.equal(search().failure, undefined)
     t.capture(prototype as any, rule, () => false)
     t.match(search().failure?.what, violation)
+  })
+}
+
+const searchPartition = () =>
+  searchAll(new OwnershipModel({ ...CALM, steps: 1, lost: 1 }, 'partition'), once)
+
+t.test('two owners agree on the copy that survives a partition', async (t) => {
+  t.match(searchPartition(), { complete: true, failure: undefined })
+})
+
+for (const [verdict, violation] of [
+  ['won', /^. outbids the copy that must remain/],
+  ['lost', /^the copy that must remain is discarded/],
+] as const) {
+  t.test(`the search fails if both owners believe that they have ${verdict}`, async (t) => {
+    t.capture(HeldCopies.prototype, 'compare', function (now, slots) {
+      return { won: [], lost: [], [verdict]: this.group(now, slots) }
+    })
+    t.match(searchPartition().failure?.what, violation)
   })
 }
 
