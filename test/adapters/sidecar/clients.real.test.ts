@@ -7,6 +7,7 @@ import { keySource } from '../../../lib/cli/config.js'
 import { Sidecar, type ServiceSettings } from '../../../lib/adapters/sidecar/index.js'
 import { LocalServiceHttpClient } from '../../../lib/adapters/sidecar/local-service-http-client.js'
 import { StickySessions } from '../../../lib/adapters/sidecar/sticky-sessions.js'
+import { componentsOf } from '../../support/components.js'
 import { raw } from '../../support/raw.js'
 import { join } from '../../support/real-cluster.js'
 import { until } from '../../support/until.js'
@@ -101,6 +102,12 @@ t.test(
     }
   },
 )
+
+t.test("the setting hangMs becomes the ring's option", async (t) => {
+  const settings = { key: 'header x-user', acquire: '/acquire', hangMs: 2_000 }
+  const [{ cluster }] = await copies(t, (_copy, _asked, response) => response.end(), settings)
+  t.same(componentsOf(cluster).rings.waits, [['web', 2_000]])
+})
 
 t.test('a busy service keeps its slots for silenceMs', async (t) => {
   const state = { isBusy: false }
