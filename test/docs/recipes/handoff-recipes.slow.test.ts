@@ -42,8 +42,8 @@ t.test("the guide's worker keeps its client open for the handlers of a moving sl
   }
   const outcomes = new Set()
   const setUp = (ring) => {
-    const clients = new Function('queues', 'openSlotClient', `${code}return clients`)(
-      ring,
+    const clients = new Function('cluster', 'openSlotClient', `${code}return clients`)(
+      { ring: () => ring },
       openSlotClient,
     )
     const route = ring.route('use')
