@@ -40,7 +40,7 @@ const PLANS = {
     steps: ['rollout'],
     fault: 'lost zone',
   },
-  'the majority keeps its state through the partition of a zone': {
+  'every pod keeps its state through a brief partition of a zone': {
     rings: [ringOf(256), ringOf(256, 'majority')],
     fault: 'partition',
   },

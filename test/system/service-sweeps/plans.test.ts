@@ -66,9 +66,12 @@ t.test('any 120 consecutive fleets include large fleets, rings and services', as
   for (const first of [1, 1_000_007]) {
     const plans = Array.from({ length: 120 }, (_, index) => fleets.draw(first + index))
     const large = plans.filter(({ members }) => members >= 64)
-    t.ok(large.length >= 8 && plans.every(({ members }) => members >= 16 && members <= 100))
+    t.ok(large.length >= 8 && plans.every(({ members }) => members >= 16 && members <= 130))
     t.ok(large.filter(({ steps }) => steps.includes('rollout')).length >= 2)
     t.ok(plans.some(({ rings }) => rings.some(({ slots }) => slots === 8_192)))
     t.ok(plans.some(({ rings }) => rings.length === 5))
+    const outages = plans.filter(({ fault }) => fault === 'partition')
+    t.ok(outages.filter(({ members }) => members > 64).length >= 2)
+    t.ok(outages.filter(({ zones, faultMs }) => zones === 'three' && faultMs > 30_000).length >= 4)
   }
 })

@@ -1,7 +1,7 @@
 import { Dice, range } from '../helpers.js'
 import { drawSeeds, simplifySeeds } from '../seeds.js'
 import { CHANGES } from './changes.js'
-import { VOTERS } from './conditions.js'
+import { RETRIES, VOTERS } from './conditions.js'
 import { FAULTS } from './faults.js'
 
 const MIN_MEMBERS = 16
@@ -85,6 +85,16 @@ function fitBudget(dice, plan, keeps) {
 /** Returns the features that make a plan extreme. Consecutive seeds take turns, so that every range has each kind. */
 function drawExtreme(dice, seed) {
   const rings = (count, slots) => range(count).map(() => Object.assign(drawRing(dice), { slots }))
+  const stateful = (slots) => [{ slots, mode: 'available', hasState: true, stopMs: 0 }]
+  const outage = { steps: [], fault: 'partition', keeps: 'everything' }
+  // Every peer connects to a silent pod, so the largest fleets test the limits on connections.
+  if (seed % 60 === 30) {
+    const [members, faultMs] = [dice.pick([80, 100, 130]), 7_000 + dice.below(3_000)]
+    return { ...outage, members, faultMs, rings: stateful(512) }
+  }
+  // Slots move between the pods of a returning zone while their owners compare their copies.
+  if (seed % 30 === 12)
+    return { ...outage, members: 36, zones: 'three', faultMs: 40_000, rings: stateful(256) }
   if (seed % 15 === 0) {
     const script = seed % 60 === 0 ? { steps: ['rollout'] } : dice.pick(LARGE_SCRIPTS)
     const members = dice.pick([64, 64, 80, 100])
@@ -111,7 +121,7 @@ export function draw(seed) {
     bootMs: dice.pick([500, 1_000, 2_000]),
     pauseMs: dice.pick([0, 0, 2_000]),
     faultAfterMs: dice.below(4_000),
-    faultMs: dice.pick([4_000, 8_000, 12_000]),
+    faultMs: dice.pick([4_000, 8_000, 12_000, 25_000, 40_000, 40_000]),
     uses: dice.some({ keys: 0.5, loss: 0.2 }),
     rings: range(dice.pick([1, 1, 1, 2, 3])).map(() => drawRing(dice)),
     ...dice.pick(SCRIPTS),
@@ -120,6 +130,7 @@ export function draw(seed) {
   // With fewer than three zones, the fault could hit only a machine.
   if (plan.fault === 'lost zone' && ['none', 'two'].includes(plan.zones)) plan.zones = 'three'
   if (keeps !== 'everything') fitBudget(dice, plan, keeps)
+  plan.faultMs = Math.min(plan.faultMs, RETRIES.maxFaultMs(plan))
   const sizes = sizesOf(plan)
   const starts = plan.steps.reduce((sum, step, at) => sum + CHANGES[step].starts * sizes[at], 0)
   // A fault could hit the only seed, without which no pod can replace the lost pods.

@@ -1,6 +1,7 @@
 import { range, wait } from '../helpers.js'
 import { NEW_GENERATION, RETRIES } from './conditions.js'
 import { SlotOwners } from './slot-owners.js'
+import { SurvivingCopies } from './surviving-copies.js'
 
 /** How long the workers of a withdrawn pod may take to stop, which is longer than a grace period. */
 const SLOW_STOP_MS = 4_000
@@ -10,6 +11,7 @@ export function ringService(run, name, options) {
   const { ledger, plan } = run
   const { slots, mode, hasState, hasWorkers, stopMs } = options
   const owners = new SlotOwners(run, name, slots)
+  const survivors = new SurvivingCopies(run, options)
   /** The contexts of each slot's workers, by pod. */
   const workers = range(slots).map(() => new Map())
   const idempotent = plan.fault !== undefined
@@ -22,15 +24,17 @@ export function ringService(run, name, options) {
     counters.set(slot, ledger.increment(slotName, counters.get(slot), pod, slotName))
   }
 
-  function carry(pod, { ring, counters }) {
+  function carry(pod, { ring, counters, copies }) {
     ring.carry({
       release({ slot }) {
-        const state = Buffer.from(`${counters.get(slot) ?? 0}`.padEnd(100))
+        const state = Buffer.from(`${counters.get(slot) ?? 0} ${copies.get(slot)}`.padEnd(100))
         counters.delete(slot)
         return state
       },
       acquire({ slot }, state) {
-        counters.set(slot, state && Number(Buffer.from(state)))
+        const [counter, copy] = state ? `${Buffer.from(state)}`.split(' ') : []
+        counters.set(slot, state && Number(counter))
+        copies.set(slot, copy ?? survivors.start(pod, slot))
         write(pod, slot)
       },
     })
@@ -63,13 +67,16 @@ export function ringService(run, name, options) {
       ...run.ringOptions(pod, options),
       generation: run.generation,
     })
-    const local = (pod.local[name] = { ring, route: ring.route('write'), counters: new Map() })
+    const [route, counters, copies] = [ring.route('write'), new Map(), new Map()]
+    const local = (pod.local[name] = { ring, route, counters, copies })
     owners.follow(pod, ring)
     if (hasState) carry(pod, local)
     if (hasWorkers) ring.each((own) => work(pod, own))
     const handle = ({ body: id, own }) => {
       if (!idempotent) ledger.startOnce('request', id, pod)
-      if (hasState) write(pod, own.slot)
+      if (!hasState) return
+      write(pod, own.slot)
+      survivors.use(pod, own.slot, copies.get(own.slot))
     }
     local.route.handle(handle, { idempotent })
   }
@@ -105,6 +112,7 @@ export function ringService(run, name, options) {
         run.fail('workers differ', `${slotName} of ${owner} has workers on [${working}]`)
       if (hasState && owner && run.covers(owner, slotName))
         ledger.verify(slotName, owner.local[name].counters.get(slot), owner)
+      if (hasState && owner) survivors.verify(slot, slotName, owner.local[name].copies.get(slot))
     }
   }
 

@@ -1,5 +1,6 @@
-// The sweep of fleets. Between 16 and 100 pods go through the changes that an orchestrator makes, and some plans also
+// The sweep of fleets. Between 16 and 130 pods go through the changes that an orchestrator makes, and some plans also
 // lose a machine or a zone. No request may fail, and only the slots of failed pods may lose their state.
+// After a partition, `SurvivingCopies` also checks those slots.
 import { wait } from '../helpers.js'
 import { CHANGES } from './changes.js'
 import { WAIT_FOR_SEED } from './conditions.js'
