@@ -193,3 +193,16 @@ t.test('runs that hang do not close a handler for good', async (t) => {
   t.notOk(queue.admit(1_000, 6_000))
   t.ok(queue.admit(3_000, 8_000))
 })
+
+t.test(
+  'a queue that has drained during a pause still limits the requests that have waited',
+  async (t) => {
+    const queue = new HiddenQueue()
+    const runs = range(250).map(() => queue.begin(0))
+    for (const [index, run] of runs.entries()) queue.end(index < 50 ? 20 * (index + 1) : 9_000, run)
+    queue.end(9_020, queue.begin(9_000))
+    const admitted = range(1_000).filter(() => queue.admit(9_020, 14_020) && queue.begin(9_020))
+    t.ok(admitted.length > 50 && admitted.length <= 250, `${admitted.length} are admitted`)
+    t.ok(queue.admit(20_000, 25_000), 'the limit expires')
+  },
+)
