@@ -1,11 +1,12 @@
 import { pathToFileURL } from 'node:url'
 import t, { type Test } from 'tap'
-import { SHARED_KEYS } from '../../bench/entities/build.js'
+import { SHARED_KEYS, loadBuild } from '../../bench/entities/build.js'
+import * as currentHttp from '../../lib/adapters/http/index.js'
 import * as current from '../../lib/index.js'
 import { until } from '../support/until.js'
 import { PREVIOUS_RELEASE, built } from './releases.js'
 
-// Tests the first claims of a ring that has members of both releases.
+// Tests the first claims and the shares of a ring that has members of both releases.
 
 const previous: typeof current = await import(
   pathToFileURL(`${built(PREVIOUS_RELEASE)}/dist/lib/index.js`).href
@@ -76,3 +77,28 @@ for (const [founder, other, title] of [
     t.same(seen, { created: SLOTS, faults: [] })
   })
 }
+
+t.test(
+  'members of both releases serve their share, and a sender then loses its slots',
+  options,
+  async (t) => {
+    const { join } = service(t)
+    const previousHttp = await loadBuild(built(PREVIOUS_RELEASE), ['./http'])
+    const clusters = [
+      await join(previous, 'old'),
+      await join(current, 'new'),
+      await join(current, 'sender'),
+    ]
+    const rings = clusters.map((cluster) => cluster.ring('pages', { slots: SLOTS }))
+    for (const [index, { fetchOnRing }] of [previousHttp, currentHttp].entries())
+      fetchOnRing(rings[index], { keyOf: ({ url }) => url }, () => new Response())
+    const owners = () => `${[...new Set(rings[1].slotOwners)].sort()}`
+    await t.resolves(until(() => owners() === 'new,old,sender', 30_000))
+    t.same(
+      clusters.flatMap((cluster) => cluster.status().idle ?? []),
+      [],
+    )
+    await clusters[0].leave()
+    await t.resolves(until(() => owners() === 'new', 30_000))
+  },
+)
