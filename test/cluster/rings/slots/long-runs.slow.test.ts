@@ -75,23 +75,31 @@ t.test('a held request passes once the run that it waits for is old enough', (t)
 )
 
 t.test('a quick request keeps its place behind a held request for its key, and succeeds', (t) =>
-  withRoutes(async ({ world, rings, keys: [key], send, started, drain, moved }) => {
+  withRoutes(async ({ world, rings, keys: [key], send, started, drain }) => {
     await send('job', key, 100_000, LONG)
     const sent = [send('job', key, 100_000, LONG)]
     drain()
-    // The first hold ends for the sake of the quick request, and the second hold lets the slot move.
-    sent.push(world.sleep(80_000).then(() => send('job', key, 100_000, LONG)))
-    for (const afterMs of [1_000, 105_000]) {
-      await world.sleep(afterMs)
-      started.length = 0
-      sent.push(send('job', key, 100_000, LONG))
-      const quick = outcomeOf(send('quick', key, 0))
-      await world.sleep(10)
-      t.equal(await outcomeOf(rings[0].route('quick').forward(key, 0, PROMPT)), 'ok')
-      t.equal(await quick, 'ok')
-      t.same(started, ['quick', 'job', 'quick'], "only another member's request overtakes")
-    }
-    await Promise.all([moved(), ...sent])
+    await world.sleep(1_000)
+    started.length = 0
+    sent.push(send('job', key, 100_000, LONG))
+    const quick = outcomeOf(send('quick', key, 0))
+    await world.sleep(10)
+    t.equal(await outcomeOf(rings[0].route('quick').forward(key, 0, PROMPT)), 'ok')
+    t.equal(await quick, 'ok')
+    t.same(started, ['quick', 'job', 'quick'], "only another member's request overtakes")
+    t.ok(rings[1].owns(key), 'the slot has moved after one hold')
+    await Promise.all(sent)
+  }),
+)
+
+t.test('one slow request does not hold back the quick requests of its route', (t) =>
+  withRoutes(async ({ world, rings, keys, send, drain, moved }) => {
+    for (const ring of rings) new StateLedger().carry(ring)
+    await send('quick', keys[0], 7_000, LONG)
+    void send('quick', keys[0], 7_000, LONG)
+    await world.sleep(100)
+    drain()
+    t.same(await failuresDuring(moved(), 100, () => send('quick', keys[1], 3, PROMPT)), [])
   }),
 )
 
