@@ -164,7 +164,12 @@ declare module '../../cluster/cluster.js' {
 declare module '../../cluster/rings/cluster-ring.js' {
   interface ClusterRing {
     forwardAs(kind: object, ...call: Parameters<ClusterRing['forward']>): Promise<Uint8Array>
-    handleUnordered: ClusterRing['handle']
+    handleMixed(
+      route: string,
+      handler: import('../../index.js').RouteHandler,
+      options: object,
+      paceOf: (body: Uint8Array) => object,
+    ): () => void
     addHandlerLoad(subject: string): {
       mustWait(lane: string, now: number): boolean
       wait(lane: string, caller: object, now: number): Promise<boolean>
