@@ -189,3 +189,25 @@ t.test('a member that is not a seed starts alone with aloneMs or a discovery sou
       t.same([ring.owned.length, cluster.readiness().ready], [16, true])
   })
 })
+
+for (const aloneMs of [undefined, 2_000]) {
+  t.test(`a member that its lookup does not list explains its wait (aloneMs: ${aloneMs})`, (t) =>
+    simulate({ nodes: 1 }, async (world) => {
+      const warnings = []
+      const logger = { debug() {}, info() {}, warn: (_, text) => warnings.push(text), error() {} }
+      const seeds = [{ find: async () => ({ endpoints: [], failures: [] }) }]
+      const cluster = await world.join(0, { seeds, logger, aloneMs })
+      const ring = cluster.ring('users', { slots: 16 })
+      const reason = /the lookup of the seeds does not list this member.*set aloneMs/
+      const countReports = () => [
+        warnings.filter((text) => reason.test(text)).length,
+        cluster.status().troubles.filter(({ help }) => reason.test(help)).length,
+      ]
+      await world.sleep(20_000)
+      t.ok(cluster.readiness().ready)
+      t.same([ring.owned.length, countReports()], aloneMs ? [16, [0, 0]] : [0, [1, 1]])
+      await world.sleep(12_000)
+      t.same([ring.owned.length, countReports()], [16, [aloneMs ? 0 : 1, 0]])
+    }),
+  )
+}
