@@ -1,4 +1,4 @@
-// Draws the plans in which one ring runs work of very different durations, with the default options.
+// Draws the plans in which one ring runs work of very different durations, and sets at most `slowestMs`.
 import { Dice } from '../helpers.js'
 import { drawSteps } from './steps.js'
 
@@ -14,6 +14,7 @@ const FEATURES = {
 }
 const CHANGES = ['restart', 'restart', 'leave', 'leave', 'leave', 'drain', 'weight']
 const HOOKS_MS = [0, 20, 300, 500]
+const SLOWEST_MS_SHARE = 0.4
 const MAX_STEPS = 3
 const MAX_SLOTS_PER_MEMBER = 256
 
@@ -65,6 +66,7 @@ export function drawMixed(seed) {
       busyShare: dice.pick([isLarge ? 0.9 : 0.25, 0.6, 1]),
       // An owner treats its first long run differently, because it has not measured such a run yet.
       warmUpMs: dice.pick([5_000, 1.5 * Math.max(job, poll, 5_000)]) + (isLarge ? 10_000 : 0),
+      setsSlowestMs: new Dice(-seed).next() < SLOWEST_MS_SHARE,
     },
     slots,
     ringOptions: {},
@@ -74,6 +76,7 @@ export function drawMixed(seed) {
 
 /** Yields changes that make the mix of a plan simpler. */
 export function* simplifyMix({ mix }) {
+  if (mix?.setsSlowestMs) yield { mix: { ...mix, setsSlowestMs: false } }
   for (const [kind, ms] of Object.entries(mix?.ms ?? {}))
     if (ms > 0) yield { mix: { ...mix, ms: { ...mix.ms, [kind]: 0 } } }
 }
