@@ -14,17 +14,36 @@ function environmentOf(given: object): NodeJS.ProcessEnv {
   return Object.assign(env, Object.fromEntries(defined))
 }
 
+/** Imitates `process.finalization`. Garbage collection is not repeatable, so every object survives. */
+function finalizationOf(events: EventEmitter): object {
+  const removers = new Map<object, (() => void)[]>()
+  const on = (event: string) => (held: object, finalise: (held: object, event: string) => void) => {
+    const listener = (): void => finalise(held, event)
+    events.once(event, listener)
+    removers.getOrInsert(held, []).push(() => events.off(event, listener))
+  }
+  function unregister(held: object): void {
+    for (const remove of removers.get(held) ?? []) remove()
+    removers.delete(held)
+  }
+  return { register: on('exit'), registerBeforeExit: on('beforeExit'), unregister }
+}
+
 /**
  * Returns what a simulated process sees as `process`. It has its own listeners and `members`, and
  * reads everything else from the real object, which no assignment can change.
  */
 export function processObject(env: object, members: object): NodeJS.Process {
-  const own = Object.assign(new EventEmitter(), members, {
+  const events = new EventEmitter()
+  const own = Object.assign(events, members, {
     [Symbol.toStringTag]: 'process',
     env: environmentOf(env),
     execArgv: [],
     exitCode: undefined,
+    ppid: 1,
     stdin: Readable.from([]),
+    openStdin: (): Readable => own.stdin.resume(),
+    finalization: finalizationOf(events),
     loadEnvFile(file: string = '.env'): void {
       Object.assign(own.env, { ...parseEnv(readFileSync(file, 'utf8')), ...own.env })
     },
