@@ -11,6 +11,7 @@ import {
   type RunSummary,
 } from '../runs/sweep.js'
 import { prepareReplay } from '../runs/token-file.js'
+import { describeWarnings } from '../runs/warning-counts.js'
 import { EXIT } from './exit-codes.js'
 import { plainText } from '../simulate/plain-text.js'
 
@@ -64,7 +65,7 @@ export function reportLines(
   const more = failed.length - shown.size
   return [
     `${runs.length} of ${wanted} runs, ${failed.length} failed, ${cpuSeconds.toFixed(1)} CPU s, ${rate}`,
-    ...describeCoverage(runs).map((line) => `  ${printable(line)}`),
+    ...[...describeCoverage(runs), ...describeWarnings(runs)].map((line) => `  ${printable(line)}`),
     ...[...checks].flatMap(([check, alike]) => {
       const count = alike.length === 1 ? '1 run' : `${alike.length} runs`
       const head = `  FAILED ${check} in ${count}: ${ruleOf(check)}`

@@ -16,6 +16,8 @@ export interface OutputLine {
 export class ProcessOutput {
   /** The number of lines that have been discarded because of the limit. */
   dropped = 0
+  /** The number of warnings by kind, including those whose lines have been discarded. */
+  readonly warnings: Map<string, number> = new Map()
   private positions = 0
   private readonly byNode: OutputLine[][] = []
 
@@ -31,6 +33,10 @@ export class ProcessOutput {
   /** Returns an increasing number, by which a log sorts its own entries among the lines. */
   nextPosition(): number {
     return this.positions++
+  }
+
+  countWarning(kind: string): void {
+    this.warnings.set(kind, (this.warnings.get(kind) ?? 0) + 1)
   }
 
   add(line: Omit<OutputLine, 'position'>): void {

@@ -9,6 +9,7 @@ import {
   type SweepReport,
 } from '../runs/sweep.js'
 import { replayInstructions } from '../runs/token-file.js'
+import { describeWarnings } from '../runs/warning-counts.js'
 import { suite, type TestCase } from './exports.js'
 import { escapeXml } from './escape-xml.js'
 import { commandOf, pageOf } from './page.js'
@@ -55,7 +56,9 @@ export function sweepPage(report: SweepReport, evaluation: SweepEvaluation): str
     look: isWell ? 'pass' : 'failed',
     body: [
       `<p class="lead">${escapeXml(describeSweep(report, evaluation))}</p>`,
-      ...describeCoverage(runs).map((line) => `<p>${escapeXml(line)}.</p>`),
+      ...[...describeCoverage(runs), ...describeWarnings(runs)].map(
+        (line) => `<p>${escapeXml(line)}.</p>`,
+      ),
       alarms.length > 0 ? alarm : '',
       `<section id="figures"><h2>Distribution of the measurements</h2>${figures.join('\n')}</section>`,
       situations(report),

@@ -119,6 +119,7 @@ export class RunLogRecorder implements ActivityListener {
       dropped: world.output.dropped + processEvents.dropped,
       droppedRequests: requests.dropped,
       hasEntryFiles: world.entries > 0,
+      warnings: world.output.warnings,
     }
   }
 

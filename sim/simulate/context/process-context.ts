@@ -41,6 +41,8 @@ export interface EntryContext {
   /** Whether the process has ever started work that virtual time does not wait for. */
   hasRealWork: boolean
   print(text: string): void
+  /** Emits a process warning, and counts it under `kind`. */
+  warn(warning: Error, kind: string): void
   /** Replaces positions in compiled code with positions in the sources. */
   locate(text: string): string
   /** Passes an error to the program's listeners. Without any, the process exits. */

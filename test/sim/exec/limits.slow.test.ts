@@ -251,5 +251,5 @@ t.test("an entry file without a logger prints gyre's warnings", async (t) => {
   const code = `import { joinCluster } from 'gyre'
     const cluster = await joinCluster()
     cluster.ring('jobs', { slots: 1 }).each(() => { throw new Error('the worker is broken') })`
-  t.match(await running(t, { 'main.mjs': code }), [/^GyreWarning: .*the worker is broken/])
+  t.match(await running(t, { 'main.mjs': code }), [/ GyreWarning: .*the worker is broken/])
 })
