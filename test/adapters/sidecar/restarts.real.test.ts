@@ -114,3 +114,14 @@ t.test('a service that only drops connections keeps its state', async (t) => {
   await twoMoreChecks(service)
   t.same([await get('/ann'), service.calls.toSorted(), faults], ['true', ALL_ACQUIRED, []])
 })
+
+t.test('a service with a start id keeps its state when its proxy restarts', linux, async (t) => {
+  const service = createProcess(t, { 'gyre-start-id': 'a' })
+  const [url, address] = await tcp('127.0.0.1')()
+  await once(service.server.listen(address), 'listening')
+  const { faults, get } = await startAgent(t, service, { url, health: '/health' })
+  service.server.close().closeAllConnections()
+  await once(service.server.listen(address), 'listening')
+  await twoMoreChecks(service)
+  t.same([await get('/ann'), service.calls.toSorted(), faults], ['true', ALL_ACQUIRED, []])
+})
