@@ -203,6 +203,8 @@ t.test('a peerPort that is in use is reported, and is opened once it is free', a
 t.test('a missing or malformed address is never used', async (t) => {
   const [a, b] = await nodes(t, 2)
   serve(a, { timeoutMs: 100 })
+  serve(b)
+  b.ring.peers.handle('http-address', () => Buffer.of())
   const path = pathOf(a.ring, 'm1')
   t.match(await get(a, path), /^503 /)
   for (const address of ['a/b:1', ':99999']) {
