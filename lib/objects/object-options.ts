@@ -36,7 +36,7 @@ export interface ObjectsOnRingOptions<T> {
   /**
    * Saves and frees an object. It is called exactly once for every object that `open` has returned.
    * The key is not opened again on this member until the function has finished. If it throws, the
-   * error is emitted as a `fault`.
+   * error is emitted as a `fault`. The ring of an entity type rejects this option.
    */
   readonly close?: ((object: T, reason: CloseReason, context: ObjectContext) => unknown) | undefined
   /**
