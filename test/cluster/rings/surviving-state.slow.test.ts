@@ -182,7 +182,7 @@ t.test('an owner learns of a takeover even if all hosts have withdrawn', async (
     await world.sleep(5_000)
     slow.runSlot(slow.owned[0], () => world.sleep(4_000)).catch(() => {})
     // The peers do not wait for the handoffs of a member with a bad link.
-    componentsOf(world.node(0).cluster!).rings.yieldAsOutlier([slow.name], 'bad-link')
+    componentsOf(world.node(0).cluster!).rings.withdrawals.yieldAsOutlier([slow.name], 'bad-link')
     await world.until(() => successor.owned.length === 32, 5_000)
     t.equal(slow.owned.length, 1, 'the busy slot has two owners')
     successor.setWithdrawn(true)

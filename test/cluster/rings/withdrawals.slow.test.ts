@@ -10,7 +10,7 @@ const WITHDRAWALS: Record<string, (member: StatefulMember) => unknown> = {
   'the application': ({ ring }) => ring.setWithdrawn(true),
   'the loss of an entity store': ({ ring }) => ring.setWithdrawnFor('entity-store', true),
   'a yield after pauses': ({ cluster }) =>
-    componentsOf(cluster).rings.yieldAsOutlier(['jobs'], 'pauses'),
+    componentsOf(cluster).rings.withdrawals.yieldAsOutlier(['jobs'], 'pauses'),
 }
 
 for (const [cause, withdraw] of Object.entries(WITHDRAWALS)) {
@@ -33,7 +33,11 @@ for (const reason of ['bad-link', 'mtu'] as const) {
       await simulate({ nodes: 3 }, async (world) => {
         const service = new TrackedService(world, { stopMs: 6_000 })
         const [first, member, third] = await service.startInTurn(3)
-        world.node(1).run(() => componentsOf(member.cluster).rings.yieldAsOutlier(['jobs'], reason))
+        world
+          .node(1)
+          .run(() =>
+            componentsOf(member.cluster).rings.withdrawals.yieldAsOutlier(['jobs'], reason),
+          )
         await world.sleep(2_500)
         t.equal(first.ring.owned.length + third.ring.owned.length, 16)
       })

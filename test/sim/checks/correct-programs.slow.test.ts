@@ -66,7 +66,7 @@ t.test('a withdrawn member may finish its work after a peer has taken over', asy
       const [slot] = rings[0].owned
       rings[0].runSlot(slot, () => world.sleep(50_000)).catch(() => {})
       // The peers do not wait for the handoffs of a member with a bad link.
-      componentsOf(clusters[0]).rings.yieldAsOutlier(['jobs'], 'bad-link')
+      componentsOf(clusters[0]).rings.withdrawals.yieldAsOutlier(['jobs'], 'bad-link')
       const countOwners = () => rings.filter((ring) => ring.owned.includes(slot)).length
       await world.until(() => countOwners() === 2, 10_000)
       const takenMs = world.now
