@@ -32,7 +32,8 @@ const PLANS = {
   },
   'the loss of a zone fails no call': {
     members: 18,
-    rings: [ringOf(256), typeOf('database')],
+    // The requests for the lost slots are retried throughout the wait, which is costly to simulate.
+    rings: [{ ...ringOf(256), hangMs: 4_000 }, typeOf('database')],
     fault: 'lost zone',
   },
   'the loss of a zone during a rollout loses no entity, and logs no crash loop': {

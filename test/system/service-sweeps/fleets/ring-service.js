@@ -66,6 +66,7 @@ export function ringService(run, name, options) {
     const ring = pod.cluster.ring(name, {
       ...run.ringOptions(pod, options),
       generation: run.generation,
+      hangMs: options.hangMs,
     })
     const [route, counters, copies] = [ring.route('write'), new Map(), new Map()]
     const local = (pod.local[name] = { ring, route, counters, copies })
