@@ -66,6 +66,16 @@ function checkQuickRequests(t: Test, kind: Kind, slowestMs?: number): Promise<vo
   })
 }
 
+/** A check at the end alone would miss a slot that has been lost, and regained in the new generation. */
+async function ownsThroughout(ring, key: string, ms: number): Promise<boolean> {
+  let hasOwned = true
+  for (const _ of range(ms / 100)) {
+    await sleep(100)
+    hasOwned &&= ring.owns(key)
+  }
+  return hasOwned
+}
+
 function checkGeneration(t: Test, kind: Kind): Promise<void> {
   return Trial.play(kind, 3, async (trial) => {
     const { world, rings } = trial
@@ -77,7 +87,7 @@ function checkGeneration(t: Test, kind: Kind): Promise<void> {
     for (const index of [0, 1]) await trial.restart(index, after)
     const runs: Promise<boolean>[] = []
     trial.work = ({ key, ring }) => {
-      runs.push(sleep(4_500).then(() => ring.owns(key)))
+      runs.push(ownsThroughout(ring, key, 4_500))
       return runs.at(-1).then(() => {})
     }
     // The other voters are idle, and have no work of their own to wait for.
