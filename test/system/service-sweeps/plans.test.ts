@@ -37,6 +37,13 @@ t.test(
           plans.some((plan) => plan.layer === layer && plan.mix.ms[kind] > 0),
           `${layer}, ${kind}`,
         )
+      const slowests = plans
+        .filter((plan) => plan.layer === layer)
+        .map((plan) => limitsOf(plan).given.slowestMs)
+      t.ok(
+        slowests.includes(undefined) && slowests.some((ms) => ms >= 30_000),
+        `${layer}, slowestMs`,
+      )
     }
     t.ok(
       plans.some(({ slots, members, slowMs }) => slots / members === 256 && slowMs.release >= 300),
