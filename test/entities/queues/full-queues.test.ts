@@ -1,5 +1,6 @@
 import t from 'tap'
 import { Entity, memoryStore } from '../../../lib/entities/index.js'
+import { GyreError } from '../../../lib/index.js'
 import { simulate } from '../../../sim/index.js'
 import { Members, errorOf, sleep, withMembers } from '../members.js'
 import { openQueue, range } from './queues.js'
@@ -105,5 +106,39 @@ t.test('the arguments of running jobs take about a tenth of the heap', (t) =>
     await jobs.tasks.resume()
     await world.sleep(6_000)
     t.same([most, done], [7, 30])
+  }),
+)
+
+t.test('a BUSY that a callee has thrown blocks no alarm and no outbox', (t) =>
+  withMembers(1, async (members, world) => {
+    const done: string[] = []
+    let isBusy = true
+    class Unit extends Entity<any> {
+      state = 0
+      start() {
+        this.setAlarm(Date.now())
+        this.send(this.env.units, 'receiver').work('dropped message')
+      }
+      alarm() {
+        return this.work('alarm')
+      }
+      async work(name: string) {
+        await this.env.units.get('gateway').forward()
+        done.push(name)
+      }
+      forward() {
+        if (isBusy) throw new GyreError('BUSY', 'the route is busy')
+      }
+      post() {
+        this.send(this.env.units, 'receiver').work('later message')
+      }
+    }
+    const [units] = await members.open('units', Unit)
+    await units.get('sender').start()
+    await world.sleep(500)
+    isBusy = false
+    await units.get('sender').post()
+    await world.sleep(20_000)
+    t.same(done.toSorted(), ['alarm', 'later message'])
   }),
 )
