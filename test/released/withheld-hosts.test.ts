@@ -58,7 +58,7 @@ for (const [change, [before, after]] of Object.entries(changes)) {
       await until(() => old.every(({ seen }) => seen.hasOwned))
       t.same(await old[0].add(), [1])
 
-      const fresh = await addTwo(process.cwd(), after)
+      let fresh = await addTwo(process.cwd(), after)
       await until(() => fresh.every(({ seen }) => seen.faults.length > 0 || seen.hasOwned))
       t.same([await fresh[0].add(), await old[1].add()], [[2], [3]])
       for (const { seen, cluster } of fresh) {
@@ -75,6 +75,14 @@ for (const [change, [before, after]] of Object.entries(changes)) {
       const file = join(t.testdir(), 'counters.jsonl')
       await old[0].gyre.exportEntities(old[0].cluster, 'counters', file)
       for (const { cluster } of old) await cluster.leave()
+      // The memory store replaces a database only after a restart.
+      if (change === 'a database to memory') {
+        await until(() =>
+          fresh.every(({ cluster }) => /has gone/.test(cluster.readiness().reasons)),
+        )
+        await Promise.all(members.splice(0).map(({ cluster }) => cluster.close()))
+        fresh = await addTwo(process.cwd(), after)
+      }
       await until(() =>
         fresh.every(({ seen, cluster }) => seen.hasOwned && cluster.readiness().ready),
       )
