@@ -23,16 +23,16 @@ export function nextMaxRtt(maxRtt: number, rttMs: number): number {
 }
 
 /**
- * Returns the timeout for a direct ping. After a refused connection, the failure detector enters
- * fast mode and uses the minimum timeout, because other processes are likely to be dead too.
+ * Returns the timeout for a direct ping. After a refused connection and in a large outage, the
+ * failure detector uses the minimum timeout, because other processes are likely to be dead too.
  */
 export function pingTimeoutMs(
   { probeTimeoutMs, adaptiveTimeout }: EngineOptions,
   maxRtt: number,
-  isFastMode: boolean,
+  expectsFailure: boolean,
 ): number {
   if (!adaptiveTimeout) return probeTimeoutMs
   const minMs = Math.ceil(probeTimeoutMs / MIN_TIMEOUT_DIVISOR)
-  if (isFastMode) return minMs
+  if (expectsFailure) return minMs
   return Math.min(probeTimeoutMs, Math.max(minMs, Math.ceil((RTT_MULTIPLIER * maxRtt) / RTT_SCALE)))
 }
