@@ -172,7 +172,7 @@ export function orderCheck(plan?: OrderPlan): NamedSimulation {
 /** Returns the check of queues, with this plan or with a random plan. */
 export function queueCheck(plan?: QueuePlan): NamedSimulation {
   return shipped(
-    'the jobs of each key run in order, and none is lost, during kills, pauses, partitions and deploys',
+    'the jobs of each key run in order, and none is lost, during crashes, partitions, deploys and stops',
     { nodes: QUEUE_NODES, limitMs: 2 * HOUR_MS },
     (world) => new QueueRun(world, plan),
   )

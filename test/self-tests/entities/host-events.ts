@@ -4,8 +4,10 @@ import type { SimulatedWorld } from '../../../sim/simulate/world/simulated-world
 import { oneOf } from './workload.js'
 
 export const RECOVERY_MS = 120_000
+/** The members of a graceful stop receive their signals within this time. */
+const MAX_STOP_DELAY_MS = 300
 
-export type HostEvent = 'kill' | 'pause' | 'partition' | 'deploy' | 'full restart'
+export type HostEvent = 'kill' | 'pause' | 'partition' | 'deploy' | 'full restart' | 'full stop'
 export type StoreKind = 'database' | 'memory'
 
 export function inRandomOrder<T>(items: readonly T[]): T[] {
@@ -68,6 +70,14 @@ export class HostEvents<Process extends { readonly cluster: SimulatedNode['clust
         world.start(index)
         await this.recovered()
       }
+    } else if (event === 'full stop') {
+      const stop = async (index: number): Promise<void> => {
+        await world.sleep(MAX_STOP_DELAY_MS * Math.random())
+        await world.node(index).run(() => world.node(index).cluster?.leave())
+        world.kill(index)
+      }
+      await Promise.all(hosts.map(stop))
+      for (const index of hosts) world.start(index)
     } else if (event === 'partition') {
       const heal = world.partition([[victim], others(world.nodes, [victim])])
       await world.sleep(20_000 * Math.random())

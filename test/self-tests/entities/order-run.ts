@@ -42,6 +42,8 @@ export class OrderRun {
   private readonly events: HostEvents<ShopProcess>
   private readonly ledger = new OrderLedger()
   private orders = 0
+  /** Counts the starts and ends of pauses and partitions, so it is odd during such an interruption. */
+  private interruptions = 0
   private isOver = false
 
   constructor(world: SimulatedWorld, plan: OrderPlan = randomPlan()) {
@@ -64,7 +66,14 @@ export class OrderRun {
   }
 
   private async disturb(): Promise<void> {
-    await Promise.all([this.events.playAll(this.plan.events), this.world.sleep(MIN_RUN_MS)])
+    const minimum = this.world.sleep(MIN_RUN_MS)
+    for (const event of this.plan.events) {
+      const step = Number(event === 'pause' || event === 'partition')
+      this.interruptions += step
+      await this.events.playAll([event])
+      this.interruptions += step
+    }
+    await minimum
     this.isOver = true
   }
 
@@ -92,7 +101,7 @@ export class OrderRun {
   }
 
   private async order(): Promise<void> {
-    const way = oneOf(['call', 'call-with-id', 'message'] as const)
+    const way = oneOf(['call', 'call', 'call-with-id', 'message'] as const)
     const hasCarrier = Math.random() < 0.25
     const order: Order = {
       id: `${way}-${this.orders++}${hasCarrier ? '-with-carrier' : ''}`,
@@ -109,7 +118,7 @@ export class OrderRun {
   private async buy(order: Order, callId: string | undefined): Promise<void> {
     const { world, ledger } = this
     const method = oneOf(['buy', 'buyOrThrow'] as const)
-    const endsAt = world.now + RECOVERY_MS
+    const [endsAt, { interruptions }] = [world.now + RECOVERY_MS, this]
     const attempt = async (index: number): Promise<OrderResult | 'lost' | undefined> => {
       const stub = this.events.processAt(index)?.shops.get(order.shop, { callId })
       if (stub === undefined) return undefined
@@ -131,6 +140,13 @@ export class OrderRun {
       result = await Promise.race([attempt(oneOf(NODES)), patience])
       if (result === undefined) await world.sleep(200)
     }
+    // The web process repeats a call promptly, and other turns wait for it, so it takes the same branch.
+    const isUninterrupted = interruptions % 2 === 0 && interruptions === this.interruptions
+    const mustRepeat = callId === undefined && !order.hasCarrier && isUninterrupted
+    forbid(
+      result === 'lost' && mustRepeat,
+      `another turn has overtaken the repetition of ${order.id}`,
+    )
     if (result === 'lost') ledger.lost.add(order.id)
     else ledger.results.set(order.id, result)
   }

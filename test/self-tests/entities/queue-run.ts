@@ -4,6 +4,7 @@ import type { SimulatedWorld } from '../../../sim/simulate/world/simulated-world
 import { type HostEvent, HostEvents, type StoreKind, inRandomOrder } from './host-events.js'
 import type { JobLedger } from './queues/job-ledger.js'
 import {
+  CULPRIT_KINDS,
   QUEUE_NODES,
   type QueueLimits,
   type QueueProcess,
@@ -18,11 +19,16 @@ const TRANSIENT_CODES: readonly unknown[] = ['DEADLINE', 'CALL_LOST', 'BUSY', 'C
 /** Allows for the delays after repeated crashes, and for messages that wait for a full key. */
 const DRAIN_MS = 1_800_000
 
+/** How long a culprit may take to end two processes. */
+const CULPRIT_MS = 5_000
+
 /** The plan for one seed of `entities-queues`. */
 export interface QueuePlan {
   readonly store: StoreKind
   readonly limits: QueueLimits
-  readonly events: readonly HostEvent[]
+  readonly events: readonly (HostEvent | 'crashing work')[]
+  /** Whether `Bills` run beside the jobs, which prolongs the run by their delay. */
+  readonly hasBills?: boolean
 }
 
 function randomPlan(): QueuePlan {
@@ -34,8 +40,10 @@ function randomPlan(): QueuePlan {
     { maxJobs: 20 },
     { taskLimits: [{ running: 4 }] },
   ])
-  const last = store === 'memory' ? 'kill' : 'full restart'
-  return { store, limits, events: inRandomOrder(['kill', 'pause', 'partition', 'deploy', last]) }
+  const own =
+    store === 'memory' ? (['crashing work'] as const) : (['full restart', 'full stop'] as const)
+  const events = inRandomOrder(['kill', 'pause', 'partition', 'deploy', ...own] as const)
+  return { store, limits, events, hasBills: true }
 }
 
 /** Feeds a queue from clients and from turns during faults, and finally replays the jobs that were set aside. */
@@ -59,8 +67,9 @@ export class QueueRun {
     const ledgers = [...service.ledgers]
     await this.events.recovered()
     const clients = ledgers.map(([key, ledger], at) => this.runClient(key, ledger, at % 2 === 1))
-    await Promise.all([this.disturb(), ...clients])
+    await Promise.all([this.disturb(), this.addBills(), ...clients])
     await this.drain()
+    await this.onFirstNode((process) => service.bills.audit(process))
     service.isRepaired = true
     for (const [, ledger] of ledgers) ledger.expectReplay(others(ledger.accepted, []).filter(isBad))
     await this.onFirstNode(({ jobs }) => jobs.tasks.retry())
@@ -70,11 +79,36 @@ export class QueueRun {
   }
 
   private async disturb(): Promise<void> {
+    const { service } = this
     for (const event of this.plan.events) {
-      this.service.isDisturbed ||= event !== 'deploy'
-      await this.events.playAll([event])
+      service.isDisturbed ||= event !== 'deploy' && event !== 'full stop'
+      service.isStopping = event === 'full stop'
+      await (event === 'crashing work' ? this.startCulprit() : this.events.playAll([event]))
     }
     this.isOver = true
+  }
+
+  /** The work ends the first two processes that run it. A call ends only one if its caller is the victim. */
+  private async startCulprit(): Promise<void> {
+    const { world, service } = this
+    await world.sleep(1_000 + 4_000 * Math.random())
+    service.crashes = 2
+    const kind = oneOf(CULPRIT_KINDS)
+    this.onFirstNode(({ culprits }) => culprits.get(`${Math.random()}`).start(kind)).catch(() => {})
+    await world.sleep(CULPRIT_MS)
+    service.crashes = 0
+    for (const index of NODES) if (!world.node(index).up) world.start(index)
+    await this.events.recovered()
+  }
+
+  private async addBills(): Promise<void> {
+    const { keys } = this.service.bills
+    while (this.plan.hasBills && !this.isOver) {
+      const key = `bill-${keys.length}`
+      await this.insist(({ bills }) => bills.get(key, { callId: key }).add(null))
+      keys.push(key)
+      await this.world.sleep(4_000 * Math.random())
+    }
   }
 
   /** Adds its jobs in bursts, so that its key alternates between a long backlog and none. */

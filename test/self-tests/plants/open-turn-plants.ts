@@ -1,3 +1,4 @@
+import { EntityLane } from '../../../lib/entities/host/entity-lane.js'
 import { RunningTurn } from '../../../lib/entities/host/running-turn.js'
 import { type Plant, replace } from './plant.js'
 
@@ -8,5 +9,11 @@ export const OPEN_TURN_PLANTS: readonly Plant[] = [
     says: 'a turn does not list its nested calls in its record',
     finds: ['entities-orders'],
     plant: () => replace(RunningTurn, 'list', () => () => false),
+  },
+  {
+    name: 'holds-no-turns',
+    says: 'other turns do not wait for the repetition of an interrupted turn',
+    finds: ['entities-orders'],
+    plant: () => replace(EntityLane, 'holdsBack', () => () => false),
   },
 ]

@@ -1,6 +1,7 @@
 import {
   type Entities,
   Entity,
+  EntityTask,
   type EntityStore,
   type JobContext,
   type Queue,
@@ -14,6 +15,7 @@ import { forbid } from '../../../../sim/histories/forbid.js'
 import { others } from '../../../../sim/plans/plan.js'
 import type { SimulatedNode } from '../../../../sim/simulate/world/simulated-node.js'
 import type { SimulatedWorld } from '../../../../sim/simulate/world/simulated-world.js'
+import { type BillTypes, Bills } from './bills.js'
 import { type Job, JobLedger } from './job-ledger.js'
 
 export const QUEUE_NODES = 3
@@ -24,13 +26,16 @@ const FAILURE_RATE = 0.02
 /** Commits are slow, so that faults hit the time between the end of a job and its confirmation. */
 const MAX_COMMIT_MS = 80
 
+export const CULPRIT_KINDS = ['call', 'alarm', 'message', 'task'] as const
+type CulpritKind = (typeof CULPRIT_KINDS)[number]
 type StoreKind = 'database' | 'memory'
 export type QueueLimits = Pick<QueueOptions, 'maxJobs' | 'maxTasks' | 'taskLimits'>
 
-export interface QueueProcess {
+export interface QueueProcess extends BillTypes {
   readonly cluster: SimulatedNode['cluster']
   readonly jobs: RegisteredEntities<Queue<Job>>
   readonly senders: Entities<Sender>
+  readonly culprits: Entities<Culprit>
 }
 
 /** Returns whether a job is set aside until the service has been repaired. */
@@ -46,6 +51,31 @@ class Sender extends Entity<Entities<Queue<Job>>> {
   }
 }
 
+/** Runs the code in its `env` as each kind of work that gyre repeats after a crash. */
+class Culprit extends Entity<{ readonly crash: () => void; culprits?: Entities<Culprit> }> {
+  state = {}
+  private readonly task: EntityTask<Culprit, [], void> = new EntityTask(
+    this,
+    'task',
+    ({ env }) => env.crash(),
+    undefined,
+    {
+      runOn: 'any',
+    },
+  )
+
+  start(kind: CulpritKind): void {
+    if (kind === 'call') this.alarm()
+    else if (kind === 'alarm') this.setAlarm(Date.now())
+    else if (kind === 'task') this.task.start()
+    else this.send(this.env.culprits as Entities<Culprit>, 'receiver').start('call')
+  }
+
+  alarm(): void {
+    this.env.crash()
+  }
+}
+
 /** Hosts a queue in each process, and reports its attempts to the ledgers. */
 export class QueueService {
   /** The newest process of each node that has joined. */
@@ -53,6 +83,11 @@ export class QueueService {
   readonly ledgers: ReadonlyMap<string, JobLedger> = new Map(
     QUEUE_KEYS.map((key) => [key, new JobLedger(key)]),
   )
+  readonly bills: Bills = new Bills()
+  /** The number of processes that a culprit has yet to end. */
+  crashes = 0
+  /** Whether all members are stopping gracefully, which must abort no job. */
+  isStopping = false
   isDisturbed = false
   isRepaired = false
   private readonly world: SimulatedWorld
@@ -81,7 +116,16 @@ export class QueueService {
       retry: ({ code }) => code !== 'BAD_JOB',
     })
     const senders = entities(cluster, 'senders', Sender, { ...shared, env: jobs })
-    this.processes[node.index] = { cluster, jobs, senders }
+    const env: Culprit['env'] = { crash: () => this.crash(node) }
+    const culprits = (env.culprits = entities(cluster, 'culprits', Culprit, { ...shared, env }))
+    const billTypes = this.bills.open(cluster, shared)
+    this.processes[node.index] = { cluster, jobs, senders, culprits, ...billTypes }
+  }
+
+  private crash({ index }: SimulatedNode): void {
+    if (this.crashes === 0) return
+    this.crashes--
+    this.world.kill(index)
   }
 
   private async run(node: SimulatedNode, { place }: Job, context: JobContext): Promise<void> {
@@ -95,7 +139,13 @@ export class QueueService {
     } catch (error) {
       this.world.fail(error)
     }
+    const aborted = (): void => {
+      if (this.isStopping)
+        this.world.fail(new Error(`a graceful stop has aborted job ${place} of ${key}`))
+    }
+    context.signal.addEventListener('abort', aborted)
     await node.sleep(MAX_JOB_MS * Math.random())
+    context.signal.removeEventListener('abort', aborted)
     if (Math.random() < FAILURE_RATE) throw new Error('a dependency has failed')
     ended()
     if (!isBad(place) || this.isRepaired) return

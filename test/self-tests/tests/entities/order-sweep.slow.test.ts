@@ -7,6 +7,7 @@ const KILLS = orderCheck({ store: 'database', events: ['kill', 'kill', 'kill'] }
 
 testBugs(OPEN_TURN_PLANTS, {
   'lists-no-calls': [KILLS, /money is not conserved/],
+  'holds-no-turns': [KILLS, /has overtaken the repetition/],
 })
 
 t.test('money is conserved through a kill, a partition and a deploy (memory)', async (t) => {
