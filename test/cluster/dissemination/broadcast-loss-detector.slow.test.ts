@@ -38,3 +38,23 @@ t.test('a broadcast that gossip has delivered does not hide the loss of a later 
 t.test('a member reports no loss if gossip has replaced the failed delivery', async (t) => {
   t.same(await broadcastWithoutTcp([10], 60_000), { received: [10], losses: 0 })
 })
+
+t.test('a member that joins after the start of the cluster reports no false loss', async (t) => {
+  await simulate({ nodes: 3, profile: 'lan' }, async (world) => {
+    const [first] = [await world.join(0), await world.join(1)]
+    const sendAfter = async (ms, text) => {
+      await world.sleep(ms)
+      await first.broadcast('news', Buffer.from(text))
+    }
+    await sendAfter(25_000, 'during the start')
+    await sendAfter(10_000, 'after the start')
+    await world.sleep(5_000)
+    const late = await world.join(2)
+    const seen = []
+    late.handle('news', ({ body }) => void seen.push(String(Buffer.from(body))))
+    late.on('fault', ({ code }) => void seen.push(code))
+    await sendAfter(10_000, 'after the join')
+    await world.sleep(20_000)
+    t.same(seen, ['after the join'])
+  })
+})
