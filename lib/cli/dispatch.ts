@@ -45,6 +45,7 @@ These commands can change the cluster or its data:
   gyre keys                     list or rotate the encryption keys of a running cluster
   gyre entities                 list, inspect, repair, export or import entities
   gyre tasks                    list, pause, limit, retry or cancel the tasks of entities
+  gyre queues                   show, retry, replay or discard the jobs of queues
 ${listAdminCommands({ isReadOnly: false })}
 
 --member accepts a member's cluster port or its admin server. The member must run an admin server (--observe),
@@ -92,6 +93,10 @@ export const COMMANDS: Commands = {
   tasks: async (args, terminal) => {
     const { tasksCommand, TASKS_HELP } = await import('./admin/task-commands.js')
     return withHelp(TASKS_HELP, tasksCommand)(args, terminal)
+  },
+  queues: async (args, terminal) => {
+    const { queuesCommand, QUEUES_HELP } = await import('./admin/queue-commands.js')
+    return withHelp(QUEUES_HELP, queuesCommand)(args, terminal)
   },
   ...Object.fromEntries(verbs),
   completion: withHelp(COMPLETION_HELP, (args, terminal) => completion(COMMANDS, args, terminal)),

@@ -9,6 +9,8 @@ export const ENTITY_READ_PATHS: readonly string[] = [
   '/entities/notable',
   '/tasks/list',
   '/tasks/rules',
+  '/queues/keys',
+  '/queues/jobs',
 ]
 
 /**
@@ -27,6 +29,13 @@ export async function readEntities(cluster: Cluster, url: URL): Promise<AdminRes
   if (url.pathname === '/entities/notable') {
     return [200, await runOperation(cluster, type, 'notable', {})]
   }
+  if (url.pathname === '/queues/keys')
+    return [200, await runOperation(cluster, type, 'queues.keys', {})]
+  if (url.pathname === '/queues/jobs') {
+    const [waitingFrom, setAsideFrom] = [query.waitingFrom, query.setAsideFrom].map(typed)
+    const request = { key, waitingFrom, setAsideFrom, limit: typed(limit) }
+    return [200, await runOperation(cluster, type, 'queues.jobs', request)]
+  }
   if (url.pathname === '/tasks/rules') {
     return [200, await runOperation(cluster, type, 'tasks.rules', {})]
   }
@@ -41,5 +50,5 @@ export async function readEntities(cluster: Cluster, url: URL): Promise<AdminRes
 
 /** Converts an integer or a boolean. The operation rejects a value of the wrong type. */
 function typed(text: string): unknown {
-  return /^(0|[1-9]\d{0,8}|true|false)$/.test(text) ? JSON.parse(text) : text
+  return /^(0|[1-9]\d{0,14}|true|false)$/.test(text) ? JSON.parse(text) : text
 }

@@ -36,7 +36,7 @@ t.test('gyre', async (t) => {
     t.equal(reading, 'status top links explain monitor ring owner plan rtt metrics state debug')
     t.equal(
       changing,
-      'keys entities tasks set unset restore send broadcast query drain weight leave forget join traits',
+      'keys entities tasks queues set unset restore send broadcast query drain weight leave forget join traits',
     )
   })
 

@@ -1,5 +1,5 @@
 import { didYouMean } from '../../base/option-validation.js'
-import { jsonLine, printable } from '../../base/printable.js'
+import { jsonLine, printable, shellQuote } from '../../base/printable.js'
 import { type Flags, type Terminal, UsageError, parse } from '../../terminal/index.js'
 import { type AdminClient, CONNECTION_FLAGS, connectToAdmin } from './admin-client.js'
 
@@ -10,12 +10,14 @@ export interface SubcommandContext<Own extends Flags> {
   readonly admin: AdminClient
   readonly flags: ReturnType<typeof parse<Own>>['values'] & { readonly json?: boolean }
   readonly terminal: Terminal
+  /** The quoted flags with which an advised command reaches the same admin server. */
+  readonly connection: readonly string[]
   /** Prints the result with `--json`, and the lines otherwise. */
   readonly print: (result: object, lines: readonly string[]) => void
 }
 
 export interface Subcommand<Own extends Flags> {
-  /** The names of the arguments. A name that ends with dots can be repeated, and `[NAME...]` can be absent. */
+  /** The names of the arguments. A name that ends with dots can be repeated, and a name in brackets can be absent. */
   readonly usage: string
   readonly flags?: readonly (keyof Own)[]
   /** Resolves with the exit code, or with undefined for 0. */
@@ -43,7 +45,10 @@ export async function runSubcommand<Own extends Flags>(
   }
   const admin = connectToAdmin(values, terminal)
   const flags = values as SubcommandContext<Own>['flags']
-  return (await subcommand.run({ admin, flags, terminal, print }, rest)) ?? 0
+  const connection = Object.entries(values).flatMap(([flag, value]) => {
+    return flag in CONNECTION_FLAGS ? `--${flag} ${shellQuote(String(value))}` : []
+  })
+  return (await subcommand.run({ admin, flags, terminal, connection, print }, rest)) ?? 0
 }
 
 /** @throws UsageError unless the arguments and flags suit the subcommand */
@@ -59,10 +64,9 @@ function findSubcommand<Own extends Flags>(
     throw reject(`expected one of ${names.join(', ')}, got "${name}"${didYouMean(name, names)}`)
   const subcommand = group.subcommands[name]
   const { usage } = subcommand
-  const isMiscounted = usage.endsWith('...')
-    ? args.length === 0
-    : args.length !== (usage.match(/\S+/g) ?? []).length
-  if (isMiscounted && !usage.endsWith('...]'))
+  const all = usage.match(/\S+/g) ?? []
+  const required = all.filter((one) => !one.startsWith('['))
+  if (args.length < required.length || (args.length > all.length && !usage.includes('...')))
     throw reject(`expected ${`${name} ${usage}`.trim()}, got "${[name, ...args].join(' ')}"`)
   const stray = flags.find((flag) => flag in group.flags && !subcommand.flags?.includes(flag))
   if (stray === undefined) return subcommand

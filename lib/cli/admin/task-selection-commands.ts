@@ -105,7 +105,7 @@ function reportOf(type: string, verb: Verb, dryRun: boolean, result: TaskChangeR
     ...(gone > 0 ? [`no longer ${verb === 'retry' ? 'kept' : 'waiting or running'}: ${gone}`] : []),
     ...(verb === 'retry' && selected === 0 ? [ONLY_KEPT] : []),
     ...section('callbacks that have started a task or set an alarm', continued),
-    ...section("callbacks that have not been committed yet (see 'gyre entities show')", pending),
+    ...section('callbacks that have not been committed yet', pending),
     ...section('errors', errors),
   ]
 }

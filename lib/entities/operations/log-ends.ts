@@ -45,7 +45,7 @@ async function readEnd(
   log: StoredLog,
 ): Promise<LogEnd> {
   const start = Math.max(log.start, endOf(log) - MAX_ENTRIES)
-  const entries = log.tail.slice(Math.max(0, start - log.tailStart)).map(shorten)
+  const entries = log.tail.slice(Math.max(0, start - log.tailStart)).map(shortenEntry)
   if (start >= log.tailStart) return { entries }
   try {
     const older = await limitStoreTime(
@@ -53,13 +53,13 @@ async function readEnd(
       pages.read(key, log, start, log.tailStart, BUDGET),
       TIMEOUT_MS,
     )
-    return { entries: [...older.map(shorten), ...entries] }
+    return { entries: [...older.map(shortenEntry), ...entries] }
   } catch (error) {
     return { entries, error: errorMessage(error) }
   }
 }
 
-function shorten(entry: string): string {
+export function shortenEntry(entry: string): string {
   const text = withoutMark(entry)
   return text.length > MAX_ENTRY_LENGTH
     ? `${truncate(text, MAX_ENTRY_LENGTH).toWellFormed()}…`

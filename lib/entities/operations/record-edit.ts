@@ -12,7 +12,8 @@ import type { AttemptInfo, OwnerResponse } from './owner-requests.js'
 
 /** The outcomes of an edit, as its receipt stores them. */
 export const EDITED = { changed: '', alreadyDone: 'true', skipped: 'false' } as const
-export type EditOutcome = (typeof EDITED)[keyof typeof EDITED]
+/** A number counts the items that an edit has changed. */
+export type EditOutcome = (typeof EDITED)[keyof typeof EDITED] | `${number}`
 
 /** The entity that an edit modifies. */
 export interface Draft {
@@ -31,7 +32,7 @@ export interface Edit extends Partial<AttemptInfo> {
   readonly id?: string | undefined
   /** See `Rewrite.bytes`. */
   readonly bytes?: number | undefined
-  /** Modifies the draft only if it returns `EDITED.changed`. */
+  /** Modifies the draft only if it returns `EDITED.changed` or a number. */
   change(draft: Draft, wallMs: number): EditOutcome
 }
 
@@ -59,7 +60,7 @@ export function applyEdit(edit: Edit, row: EntityRow | undefined, wallMs: number
   const tooOld = refuseIfTooOld(call, Math.max(wallMs, draft.record.expiredUpTo))
   if (tooOld !== undefined) return { outcome: tooOld }
   const outcome = edit.change(draft, wallMs)
-  const isChanged = outcome === EDITED.changed
+  const isChanged = outcome !== EDITED.skipped && outcome !== EDITED.alreadyDone
   if (!isChanged && draft.damage !== undefined) return { outcome }
   const needsReceipt = id !== undefined && (isChanged || isRepeated)
   if (needsReceipt) addReceipt(draft.record, call, outcome, wallMs)
@@ -94,13 +95,14 @@ export function commitEdit(
   return host.rewrite(key, { kind: edit.kind, bytes: edit.bytes, apply }, own)
 }
 
-/** Responds before the requester times out. The result is false if the edit was skipped. */
-export function responseTo(
+/** Responds before the requester times out. By default, the result is false if the edit was skipped. */
+export function responseTo<Result = boolean>(
   ring: ClusterRing,
   commit: Promise<Outcome>,
-): Promise<OwnerResponse<boolean>> {
+  resultOf: (outcome: string) => Result = (outcome) => (outcome !== EDITED.skipped) as Result,
+): Promise<OwnerResponse<Result>> {
   return limitStoreTime(ring, commit).then(
-    (outcome) => (typeof outcome === 'string' ? { result: outcome !== EDITED.skipped } : outcome),
+    (outcome) => (typeof outcome === 'string' ? { result: resultOf(outcome) } : outcome),
     ({ message }: Error) => ({ retry: message, mayHaveRun: true }),
   )
 }

@@ -35,12 +35,17 @@ interface NotableKeys extends Rankings {
 
 const statuses = new WeakMap<Cluster, { readonly at: number; readonly status: ClusterStatus }>()
 
+/** Returns whether the hosts' counts of work may lack keys, because slots are moving or are being loaded. */
+export function lacksKeys(ring: ClusterRing, host: EntityHost): boolean {
+  return host.definition.isHost && (host.wakes.isLoading || !ring.status.settled)
+}
+
 /** Lets the admin server collect the figures and notable keys of a type, until its ring closes. */
 export function serveOverview(cluster: Cluster, ring: ClusterRing, host: EntityHost): void {
   const figures = collector(
     ring,
     FIGURES_TOPIC,
-    () => figuresOf(cluster, ring),
+    () => ({ ...figuresOf(cluster, ring), ...(lacksKeys(ring, host) && { lacksKeys: true }) }),
     callerSurvey(cluster, ring),
   )
   const notable = collector(ring, NOTABLE_TOPIC, (): NotableKeys => {

@@ -63,6 +63,8 @@ export class WakeSweep {
   /** Whether the latest pass of any kind has needed more than one page. */
   private wasLarge = false
   private isRequested = false
+  /** When slots were last acquired, until a later pass has listed them. */
+  private unlistedAt: number | undefined
   /** When work was last left in the store. */
   private omittedAt: number | undefined
   /** The entities whose latest write may still arrive in the store, and until when that is expected. */
@@ -77,6 +79,10 @@ export class WakeSweep {
 
   get isIncomplete(): boolean {
     return this.omittedAt !== undefined && this.omittedAt >= this.latest.startedAt
+  }
+
+  get hasUnlistedSlots(): boolean {
+    return this.unlistedAt !== undefined
   }
 
   omitted(): void {
@@ -99,7 +105,7 @@ export class WakeSweep {
   takeOver(slots: readonly number[]): boolean {
     // A rebalancing acquires slots many times per second, which must not multiply large sweeps.
     const isUrgent = this.acquired.size === 0 || !this.wasLarge
-    const until = this.now() + TAKEOVER_MS
+    const until = (this.unlistedAt = this.now()) + TAKEOVER_MS
     for (const slot of slots) this.acquired.set(slot, until)
     return isUrgent
   }
@@ -205,6 +211,8 @@ export class WakeSweep {
 
   private finish({ startedAt, isComplete }: Pass): void {
     for (const [slot, until] of this.acquired) if (until <= startedAt) this.acquired.delete(slot)
+    if (startedAt > (this.unlistedAt ?? 0) && !this.deps.memoryTable?.needsSweep)
+      this.unlistedAt = undefined
     if (isComplete) this.latest = { startedAt, durationMs: this.now() - startedAt }
     // A request that has arrived during the pass matters only if work is still missing.
     if (isComplete && this.state === 'listing') this.isRequested &&= this.isIncomplete
