@@ -10,7 +10,9 @@ import {
   type ListedSchedule,
   type PublishedSummary,
   clusterReport,
+  isBehind,
   isSummary,
+  keepsFailing,
   typeReport,
 } from './schedule-status.js'
 import { type Timing, isSameTiming, isTiming } from './timing.js'
@@ -113,6 +115,12 @@ export class Scheduler implements ScheduleEnv {
     this.changed(name)
   }
 
+  /** The status of the entity type calls this method, so that it does not report a schedule again. */
+  hasProblem(name: string): boolean {
+    const [summary, isPaused] = [this.summaryOf(name), isTaskPaused(this.cluster, TYPE, name)]
+    return keepsFailing(summary) || isBehind({ summary, isPaused }, this.now)
+  }
+
   // The following members implement `ScheduleEnv`.
 
   get knowsAllHosts(): boolean {
@@ -210,15 +218,19 @@ export class Scheduler implements ScheduleEnv {
     this.replan(name)
   }
 
+  private summaryOf(name: string, all = this.summaries.all): PublishedSummary | undefined {
+    const owner = this.type.ring.owner(name)?.member
+    const own = owner && this.summaries.of(owner.id)?.get(name)
+    return own ?? all.find((one) => one.has(name))?.get(name)
+  }
+
   private list(): ListedSchedule[] {
-    const { summaries } = this
-    const { all } = summaries
+    const { all } = this.summaries
     const isRollingOut = this.type.ring.peers.clock.now() - this.declaredAt < ROLLOUT_PAUSE_MS
     const declarations = isRollingOut ? [] : this.declarations.all
     return [...this.names()].toSorted().map((name) => {
       const owner = this.type.ring.owner(name)?.member
-      const summary =
-        (owner && summaries.of(owner.id)?.get(name)) ?? all.find((one) => one.has(name))?.get(name)
+      const summary = this.summaryOf(name, all)
       const timings = declarations.flatMap((document) => document.get(name) ?? [])
       const isPaused = isTaskPaused(this.cluster, TYPE, name)
       return { name, summary, isOwn: owner?.isSelf === true, isPaused, timings }

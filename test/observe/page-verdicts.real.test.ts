@@ -206,10 +206,10 @@ t.test('failing work', { skip }, async (t) => {
     await until(() => types.every(({ ring }) => ring.status.settled && ring.owned.length > 0))
   })
 
-  await t.test('failed tasks are attributed to all members, and are counted', async (t) => {
+  await t.test('failed tasks on all members blame no member, and are counted', async (t) => {
     const keys = [0, 1, 2].flatMap((index) => keysOn(index, 3))
     await Promise.all(keys.map((key) => types[0].get(key).post()))
-    await verdict.getByText(/keep failing on "m0", "m1" and "m2"/).waitFor()
+    await verdict.getByText(/tasks of some entities of type "invoices" keep failing$/).waitFor()
     await view.getByText('9 entities with unhandled failed tasks').waitFor()
     await view.getByText('Health counts the entities').waitFor()
     const commands = await verdict.locator('code').allTextContents()

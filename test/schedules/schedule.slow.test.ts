@@ -117,34 +117,28 @@ t.test('every failed run is kept while later times run, and a retry overlaps no 
   )
 })
 
-t.test(
-  'a paused schedule falls behind on every member, and catches up when it resumes',
-  async (t) => {
-    const release = () => ({
-      all: every(10),
-      latest: every(10, { missed: 'latest' }),
-      other: every(10),
-    })
-    await withFleet({}, release, async (fleet, world) => {
-      await world.sleep(12_000)
-      await t.rejects(fleet.type().tasks.pause({ name: 'lastest' }), { code: 'BAD_OPTION' })
-      for (const name of ['all', 'latest']) await fleet.type().tasks.pause({ name })
-      const before = fleet.finished('all').length
-      await world.sleep(80_000)
-      t.equal(fleet.finished('all').length, before)
-      t.equal(fleet.finished('other').length, before + 8)
-      for (const index of fleet.nodes) {
-        const message = 'the schedules "all", "latest" are more than a minute behind'
-        t.match(fleet.status(index).troubles, [{ code: 'SCHEDULES_BEHIND', message, urgent: true }])
-      }
-      for (const name of ['all', 'latest']) await fleet.type().tasks.resume({ name })
-      await world.sleep(15_000)
-      t.same(gapsOf(fleet.finished('all')), [10_000])
-      t.ok(gapsOf(fleet.finished('latest')).includes(80_000))
-      t.same(fleet.problems(), [])
-    })
-  },
-)
+t.test('a paused schedule is no problem, and catches up when it resumes', async (t) => {
+  const release = () => ({
+    all: every(10),
+    latest: every(10, { missed: 'latest' }),
+    other: every(10),
+  })
+  await withFleet({}, release, async (fleet, world) => {
+    await world.sleep(12_000)
+    await t.rejects(fleet.type().tasks.pause({ name: 'lastest' }), { code: 'BAD_OPTION' })
+    for (const name of ['all', 'latest']) await fleet.type().tasks.pause({ name })
+    const before = fleet.finished('all').length
+    await world.sleep(80_000)
+    t.equal(fleet.finished('all').length, before)
+    t.equal(fleet.finished('other').length, before + 8)
+    for (const index of fleet.nodes) t.same(fleet.problems(index), [])
+    for (const name of ['all', 'latest']) await fleet.type().tasks.resume({ name })
+    await world.sleep(15_000)
+    t.same(gapsOf(fleet.finished('all')), [10_000])
+    t.ok(gapsOf(fleet.finished('latest')).includes(80_000))
+    t.same(fleet.problems(), [])
+  })
+})
 
 t.test('an operator can skip a hanging run, or all overdue times', async (t) => {
   let hangs = true
@@ -475,10 +469,10 @@ t.test('the status shows the due time of a run until that run has ended', async 
 })
 
 t.test('a problem names three schedules, and counts the others', async (t) => {
-  const release = () => Object.fromEntries([...'abcde'].map((name) => [name, every(10)]))
+  const release = () =>
+    Object.fromEntries([...'abcde'].map((name) => [name, every(10, { work: never })]))
   await withFleet({ nodes: 1 }, release, async (fleet, world) => {
-    for (const name of 'abcde') await fleet.type().tasks.pause({ name })
-    await world.sleep(80_000)
+    await world.sleep(90_000)
     const message = 'the schedules "a", "b", "c" and 2 more are more than a minute behind'
     t.match(fleet.status().troubles, [{ code: 'SCHEDULES_BEHIND', message }])
   })

@@ -51,7 +51,7 @@ t.test('tasks are listed, retried and cancelled through a member without entitie
     await until(async () => (await jobs.get('a/1').status()) === 'failed')
   }
   await until(() => helpOf() !== undefined)
-  const [recommended] = /(?<=gyre )tasks list.* failed(?= and)/.exec(helpOf()!) ?? ['']
+  const [recommended] = /(?<=gyre )tasks list[^;]* failed(?=;)/.exec(helpOf()!) ?? ['']
   t.match(await gyre(recommended), 'listed 3 failed')
 
   site.hangs = true

@@ -62,7 +62,7 @@ t.test('a failing runner pauses only while another member can take its tasks', a
     script.onRun = (run) => run.reject(new Error('the disk is full'))
     for (let at = 0; at < 30; at++) await startOn(0, `task ${at} `)
     t.ok(runs.length < 10, `the runner has taken ${runs.length} tasks`)
-    t.match(clusters[0].status().troubles, [{ code: 'TASKS_FAILING', members: ['node-1'] }])
+    t.match(clusters[0].status().troubles, [{ code: 'TASKS_FAILING', members: { length: 0 } }])
     clusters[0].setTraits({ weight: 0 })
     await world.sleep(3_000)
     t.equal(runs.filter(({ key }) => key.startsWith('task')).length, 30)
@@ -94,7 +94,7 @@ t.test('failed tasks are urgent once ten of one name have failed in a row', asyn
     await startOn(0, 'tenth')
     await world.sleep(2_000)
     t.same(urgency(), [[true], [true]])
-    t.match(clusters[0].status().troubles[0].message, /keep failing on "node-0" and "node-1"$/)
+    t.match(clusters[0].status().troubles[0].message, /keep failing$/)
   })
 })
 

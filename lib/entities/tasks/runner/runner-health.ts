@@ -57,11 +57,6 @@ export class RunnerHealth {
     this.changed = changed
   }
 
-  /** The names of the tasks of which this runner takes fewer. */
-  get failingNames(): string[] {
-    return [...this.byName.keys()].filter((name) => this.healthStateOf(name) !== 'healthy')
-  }
-
   healthStateOf(name: string): HealthState {
     const history = this.byName.get(name)
     if (history === undefined || !this.isFailing(history)) return 'healthy'
