@@ -1,5 +1,5 @@
 import { useContext, useEffect, useRef, useState } from 'preact/hooks'
-import { AdminToken, ExpiryNote, TokenInput, tokenIn } from './admin-token.tsx'
+import { AdminToken, ExpiryNote, NoTokenNote, TokenInput, tokenIn } from './admin-token.tsx'
 import { REQUEST_TIMEOUT_MS, send, type Status } from './data.ts'
 import { Id } from './id.tsx'
 
@@ -47,7 +47,7 @@ function outcomeOf({ action }: ActionRequest, response: string, id: string): str
 export function Actions({ status, request: wish }: ActionsProps) {
   const { id, weightBeforeDrain } = status
   const [{ action, of }, setForm] = useState<ActionRequest>({ action: 'drain', of: '' })
-  const { token, setToken } = useContext(AdminToken)
+  const { token, setToken, isMissing } = useContext(AdminToken)
   const [result, setResult] = useState<ActionResult>()
   const details = useRef<HTMLDetailsElement>(null)
   const needsMore = action === 'weight' || action === 'forget'
@@ -96,38 +96,42 @@ export function Actions({ status, request: wish }: ActionsProps) {
       <summary>
         Manage <Id id={id} />
       </summary>
-      <form onSubmit={run}>
-        <label>
-          Action{' '}
-          <select
-            value={action}
-            onChange={(event) =>
-              change({ action: event.currentTarget.value as ActionRequest['action'], of: '' })
-            }
-          >
-            {Object.entries(ACTIONS).map(([name, says]) => (
-              <option value={name}>{says}</option>
-            ))}
-          </select>
-        </label>
-        {needsMore && (
+      {isMissing ? (
+        <NoTokenNote subject="Actions" />
+      ) : (
+        <form onSubmit={run}>
           <label>
-            {action === 'weight' ? 'Weight' : 'Member'}{' '}
-            <input
-              required
-              value={of}
-              onInput={(event) => change({ action, of: event.currentTarget.value })}
-            />
+            Action{' '}
+            <select
+              value={action}
+              onChange={(event) =>
+                change({ action: event.currentTarget.value as ActionRequest['action'], of: '' })
+              }
+            >
+              {Object.entries(ACTIONS).map(([name, says]) => (
+                <option value={name}>{says}</option>
+              ))}
+            </select>
           </label>
-        )}
-        {token === '' && (
-          <label>
-            Admin token <TokenInput />
-          </label>
-        )}
-        <button>Run</button>
-        <ExpiryNote />
-      </form>
+          {needsMore && (
+            <label>
+              {action === 'weight' ? 'Weight' : 'Member'}{' '}
+              <input
+                required
+                value={of}
+                onInput={(event) => change({ action, of: event.currentTarget.value })}
+              />
+            </label>
+          )}
+          {token === '' && (
+            <label>
+              Admin token <TokenInput />
+            </label>
+          )}
+          <button>Run</button>
+          <ExpiryNote />
+        </form>
+      )}
       <p>
         <output class={result?.isDone === false ? 'bad' : ''}>{result?.text}</output>{' '}
         {token !== '' && result?.canForce && (

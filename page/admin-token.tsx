@@ -1,12 +1,14 @@
 import { createContext, type Ref } from 'preact'
 import { useContext, useEffect, useState } from 'preact/hooks'
-import { onRejectedToken } from './data.ts'
+import { REQUEST_TIMEOUT_MS, onRejectedToken, send } from './data.ts'
 
 interface TokenState {
   /** The admin token that the member has accepted, or an empty string. It is never stored. */
   readonly token: string
   /** Whether the member has since rejected that token, for example after a restart. */
   readonly isExpired: boolean
+  /** Whether the member has no admin token, so that asking for one would be futile. */
+  readonly isMissing?: boolean
   setToken(token: string): void
 }
 
@@ -14,14 +16,23 @@ interface TokenState {
 export const AdminToken = createContext<TokenState>({ token: '', isExpired: false, setToken() {} })
 
 /** Holds the value of `AdminToken`, and drops a token once the member rejects it. */
-export function useTokenState(): TokenState {
+export function useTokenState(isConnected: boolean): TokenState {
+  const [isMissing, setMissing] = useState(false)
+  // A member with a token responds with 401. A member can gain a token when it restarts.
+  useEffect(() => {
+    if (!isConnected) return
+    send('tasks/rules', undefined, REQUEST_TIMEOUT_MS).then(
+      ({ status }) => setMissing(status === 403),
+      () => {},
+    )
+  }, [isConnected])
   const [state, setState] = useState({ token: '', isExpired: false })
   useEffect(() => {
     return onRejectedToken((token) => {
       setState((current) => (current.token === token ? { token: '', isExpired: true } : current))
     })
   }, [])
-  return { ...state, setToken: (token) => setState({ token, isExpired: false }) }
+  return { ...state, isMissing, setToken: (token) => setState({ token, isExpired: false }) }
 }
 
 /** A browser cannot send other characters in a header. */
@@ -43,6 +54,16 @@ export function TokenInput({ inputRef }: { readonly inputRef?: Ref<HTMLInputElem
       required
       onInput={(event) => check(event.currentTarget)}
     />
+  )
+}
+
+/** Replaces a form that would ask for the token. */
+export function NoTokenNote({ subject }: { readonly subject: string }) {
+  return (
+    <p class="quiet">
+      {subject} are not available, because this member has no admin token. To enable them, start the
+      member with <code>tokenFile</code> (<code>--token-file</code>).
+    </p>
   )
 }
 

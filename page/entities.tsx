@@ -1,14 +1,14 @@
-import { useEffect, useRef } from 'preact/hooks'
+import { isQueue } from '../lib/base/status/queue-view.ts'
 import { Figures, WARNINGS } from './adapters.tsx'
 import { formatDuration, formatMs, formatRate, type Status } from './data.ts'
 import { FAILURES, type FigureHistory, TypeSummary, WINDOW_MS } from './entity-figures.ts'
 import { EntityKeys } from './entity-keys.tsx'
 import { Ids } from './id.tsx'
-import type { Selection } from './selection.ts'
+import { type Selection, useHeading } from './selection.ts'
 import { TypeCode } from './type-code.tsx'
 import { TypeMembers } from './type-members.tsx'
 
-interface EntitiesProps {
+export interface EntitiesProps {
   readonly status: Status
   readonly history: FigureHistory
   /** Whether the member is not responding. */
@@ -21,16 +21,12 @@ interface EntitiesProps {
 export function Entities({ status, history, isLost, request, show }: EntitiesProps) {
   const { samples } = history
   const age = formatDuration(Date.now() - (samples.at(-1)?.at ?? 0))
-  const heading = useRef<HTMLHeadingElement>(null)
   const isLoaded = samples.length > 0
-  useEffect(() => {
-    // The view of an entity takes the focus itself.
-    if (request === undefined || request.key !== undefined) return
-    heading.current?.focus({ preventScroll: true })
-    heading.current?.closest('section')?.scrollIntoView()
-  }, [request, isLoaded])
-  const all = (samples.at(-1)?.types ?? []).map((figures) => new TypeSummary(figures, samples))
-  const isUnknown = isLoaded && request && all.every(({ figures }) => figures.type !== request.type)
+  const types = samples.at(-1)?.types ?? []
+  const all = types.filter((one) => !isQueue(one)).map((one) => new TypeSummary(one, samples))
+  const own = all.some(({ figures }) => figures.type === request?.type) ? request : undefined
+  const heading = useHeading(own)
+  const isUnknown = isLoaded && request && types.every(({ type }) => type !== request.type)
   const notice = isUnknown && (
     <p class="card busy">
       No member hosts the entity type <bdi>{request.type}</bdi>.
@@ -106,19 +102,34 @@ export function Entities({ status, history, isLost, request, show }: EntitiesPro
           Not included: <Ids ids={silent} /> (no response).
         </p>
       )}
-      <Figures figures={figuresOf(selected)} />
-      <TypeCode summary={selected} />
-      <TypeMembers summary={selected} status={status} />
+      <TypeDetails summary={selected} status={status} />
       <EntityKeys
         key={type}
         type={type}
-        request={isUnknown ? undefined : request}
+        request={own}
         show={show}
         members={status.members.length}
         hasRules={selected.total('taskRules') > 0}
-        taskFailures={selected.total('tasksFailed')}
+        taskFailures={selected.total('tasksFailed') + selected.total('entitiesWithFailedTasks')}
       />
     </section>
+  )
+}
+
+/** Shows the figures of a type that its row in a table lacks. */
+export function TypeDetails({
+  summary,
+  status,
+}: {
+  readonly summary: TypeSummary
+  readonly status: Status
+}) {
+  return (
+    <>
+      <Figures figures={figuresOf(summary)} />
+      <TypeCode summary={summary} />
+      <TypeMembers summary={summary} status={status} />
+    </>
   )
 }
 
@@ -136,21 +147,12 @@ const COLUMNS: readonly (readonly [title: string, format: (of: TypeSummary) => s
 
 /** A host that is short of memory does not count the tasks that it has left in the store. */
 function formatWaitingTasks(summary: TypeSummary): string {
-  const bound = summary.total('waitingTasksIncomplete') > 0 ? '≥ ' : ''
-  return bound + summary.total('waitingTasks').toLocaleString()
+  return summary.count('waitingTasks', summary.total('waitingTasksIncomplete') > 0)
 }
 
-function formatQueuedJobs(summary: TypeSummary): string {
-  const bound = summary.total('queuedJobsIncomplete') > 0 ? '≥ ' : ''
-  return bound + summary.total('queuedJobs').toLocaleString()
-}
-
-/** Each key of a queue has only one task, however many jobs it has. */
 function formatBacklog(summary: TypeSummary): string {
-  const jobs = summary.total('queuedJobs')
-  if (jobs > 0) return `${formatQueuedJobs(summary)} ${jobs === 1 ? 'job' : 'jobs'}`
   const held = summary.total('heldTasks')
-  return formatWaitingTasks(summary) + (held > 0 ? ` + ${held.toLocaleString()} held` : '')
+  return formatWaitingTasks(summary) + (held > 0 ? ` + ${summary.count('heldTasks')} held` : '')
 }
 
 function Health({ summary, status }: { readonly summary: TypeSummary; readonly status: Status }) {
@@ -169,7 +171,7 @@ function failuresOf(summary: TypeSummary): string[] {
   return Object.values(FAILURES).flatMap(([gauge, fault]) => {
     const count = summary.total(gauge)
     return count > 0
-      ? `✕ ${count.toLocaleString()} ${count === 1 ? 'entity' : 'entities'} with ${fault}`
+      ? `✕ ${summary.count(gauge)} ${count === 1 ? 'entity' : 'entities'} with ${fault}`
       : []
   })
 }
@@ -189,14 +191,15 @@ function healthOf(summary: TypeSummary, status: Status): [style: string, text: s
 function figuresOf(summary: TypeSummary): Parameters<typeof Figures>[0]['figures'] {
   const unlessZero = (name: string, suffix: string = '', isBad: boolean = false) => {
     const value = summary.total(name)
-    return value === 0 ? [] : [{ name, suffix, isBad, text: value.toLocaleString() }]
+    const text = suffix === '' ? summary.count(name) : value.toLocaleString()
+    return value === 0 ? [] : [{ name, suffix, isBad, text }]
   }
   const waiting = summary.total('outboxMessages')
   const oldest = formatDuration(1_000 * summary.max('oldestMessageSeconds'))
   const longestWait = formatDuration(1_000 * summary.max('oldestWaitingSeconds'))
   const limitedMs = 1_000 * summary.max('oldestLimitedSeconds')
   const totals = ['alarmsFailed', 'messagesRetried', 'messagesDropped', 'commitsFailed']
-  return [
+  const figures = [
     ...WARNINGS.flatMap((name) => unlessZero(name, '', true)),
     ...unlessZero('records'),
     { name: 'commitTime', suffix: ', mean', text: formatMs(summary.latency('commitMs')?.mean) },
@@ -205,14 +208,8 @@ function figuresOf(summary: TypeSummary): Parameters<typeof Figures>[0]['figures
       suffix: ', mean',
       text: formatMs(summary.latency('alarmLateMs')?.mean),
     },
-    { name: 'undeliveredMessages', text: waiting.toLocaleString() },
+    { name: 'undeliveredMessages', text: summary.count('outboxMessages') },
     ...(waiting > 0 ? [{ name: 'oldestMessage', text: oldest }] : []),
-    ...(summary.total('queuedJobs') > 0
-      ? [
-          { name: 'queuedJobs', text: formatQueuedJobs(summary) },
-          { name: 'oldestJob', text: formatDuration(1_000 * summary.max('oldestJobSeconds')) },
-        ]
-      : []),
     ...unlessZero('runningTasks'),
     ...unlessZero('heldTasks'),
     ...(limitedMs > 0 ? [{ name: 'oldestLimitedTask', text: formatDuration(limitedMs) }] : []),
@@ -229,4 +226,8 @@ function figuresOf(summary: TypeSummary): Parameters<typeof Figures>[0]['figures
       unlessZero(name, ', total'),
     ),
   ]
+  // A queue has no alarms or messages, and its tasks stand for keys instead of jobs.
+  return figures.filter(
+    ({ name }) => !isQueue(summary.figures) || !/task|alarm|message/i.test(name),
+  )
 }

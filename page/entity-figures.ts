@@ -24,6 +24,8 @@ interface MemberFigures extends Omit<AdapterStatus, 'adapter' | 'name'> {
   /** The time of the measurements on the member's own clock. */
   readonly at: number
   readonly troubles: readonly Trouble[]
+  /** Set while slots are moving, or their work is being loaded. */
+  readonly lacksKeys?: boolean
 }
 
 /** The figures of one entity type, as each of its members has reported them. */
@@ -115,6 +117,13 @@ export class TypeSummary {
   /** Returns the sum of a gauge or a counter over all members. */
   total(name: string): number {
     return sum(this.figures.members.map((one) => one.gauges?.[name] ?? one.counters?.[name] ?? 0))
+  }
+
+  /** Formats the total of a gauge, and marks it if it lacks some keys. */
+  count(name: string, isLowerBound: boolean = false): string {
+    const { members, silent } = this.figures
+    const isPartial = isLowerBound || silent.length > 0 || members.some((one) => one.lacksKeys)
+    return `${isPartial ? '≥ ' : ''}${this.total(name).toLocaleString()}`
   }
 
   /** Returns the highest value of a gauge. */

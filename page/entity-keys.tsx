@@ -1,5 +1,5 @@
 import { useContext, useEffect, useRef, useState } from 'preact/hooks'
-import { AdminToken, ExpiryNote, TokenInput, tokenIn } from './admin-token.tsx'
+import { AdminToken, ExpiryNote, NoTokenNote, TokenInput, tokenIn } from './admin-token.tsx'
 import { formatDuration, formatMs, formatRate, formatSize, read } from './data.ts'
 import type { EntityError } from './entity-data.ts'
 import { EntityDetails } from './entity-details.tsx'
@@ -37,8 +37,12 @@ export function EntityKeys(props: EntityKeysProps) {
   return <div>{token === '' ? <TokenForm {...props} /> : <Keys {...props} />}</div>
 }
 
-function TokenForm({ type, request }: EntityKeysProps) {
-  const { setToken } = useContext(AdminToken)
+export function TokenForm({
+  type,
+  request,
+  isQueue,
+}: Pick<EntityKeysProps, 'type' | 'request'> & { readonly isQueue?: boolean }) {
+  const { setToken, isMissing } = useContext(AdminToken)
   const [error, setError] = useState<string>()
   const field = useRef<HTMLInputElement>(null)
   const key = request?.key
@@ -55,22 +59,33 @@ function TokenForm({ type, request }: EntityKeysProps) {
       setError(`The keys cannot be read: ${(cause as Error).message}`)
     }
   }
+  if (isMissing) return <NoTokenNote subject="Keys, errors and their actions" />
+  const noun = isQueue ? 'key' : 'entity'
   return (
     <form onSubmit={(event) => void submit(event)}>
       <label>
         {key === undefined ? (
-          'Keys, errors, state and task operations require'
+          `Keys, errors, ${isQueue ? 'jobs and actions' : 'state and task operations'} require`
         ) : (
           <>
-            The entity <bdi>{key}</bdi> requires
+            The {noun} <bdi>{key}</bdi> requires
           </>
         )}{' '}
         the admin token <TokenInput inputRef={field} />
       </label>
-      <button>Show {key === undefined ? 'keys' : 'entity'}</button>
+      <button>Show {key === undefined ? 'keys' : noun}</button>
       <ExpiryNote />
       <output class="bad">{error}</output>
     </form>
+  )
+}
+
+/** Returns a function that renders a key as a button that shows it. */
+export function linkTo(type: string, show: EntityKeysProps['show']) {
+  return (key: string) => (
+    <button class="key" title={key} onClick={() => show({ type, key })}>
+      <bdi>{key}</bdi>
+    </button>
   )
 }
 
@@ -78,11 +93,7 @@ function Keys({ type, members, hasRules, taskFailures, request, show }: EntityKe
   const { setToken } = useContext(AdminToken)
   const everyMs = Math.max(2_000, 40 * members)
   const { data, error } = useEntityRoute<NotableKeys>('entities/notable', { type }, everyMs)
-  const link = (key: string) => (
-    <button class="key" title={key} onClick={() => show({ type, key })}>
-      <bdi>{key}</bdi>
-    </button>
-  )
+  const link = linkTo(type, show)
   const ranking = (
     title: string,
     rows: Ranking,
@@ -143,7 +154,7 @@ function Keys({ type, members, hasRules, taskFailures, request, show }: EntityKe
           {ranking('Largest keys', data.largest, formatSize)}
         </div>
       )}
-      <KeySearch type={type} link={link} inspect={(key) => show({ type, key })} />
+      <KeySearch type={type} noun="entity" link={link} inspect={(key) => show({ type, key })} />
       <p>
         <button onClick={() => setToken('')}>Hide keys</button>
       </p>
@@ -152,6 +163,7 @@ function Keys({ type, members, hasRules, taskFailures, request, show }: EntityKe
 }
 
 interface KeySearchProps {
+  readonly noun: string
   readonly type: string
   link(key: string): preact.ComponentChild
   inspect(key: string): void
@@ -167,7 +179,7 @@ interface Listing {
   readonly at?: number
 }
 
-function KeySearch({ type, link, inspect }: KeySearchProps) {
+export function KeySearch({ type, noun, link, inspect }: KeySearchProps) {
   const { token } = useContext(AdminToken)
   const [text, setText] = useState('')
   const [listing, setListing] = useState<Listing>()
@@ -195,7 +207,7 @@ function KeySearch({ type, link, inspect }: KeySearchProps) {
         </label>
         <button>List keys</button>
         <button type="button" disabled={text === ''} onClick={() => inspect(text)}>
-          Show entity
+          Show {noun}
         </button>
       </form>
       {listing && (

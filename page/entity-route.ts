@@ -12,19 +12,21 @@ interface RouteState<T> {
   readonly error?: string
 }
 
-/** Polls a route with the admin token. The arguments must not change. */
+/** Polls a route with the admin token. Only the query may change, and `refresh` then applies it. */
 export function useEntityRoute<T>(
   route: string,
   query: Record<string, string>,
   everyMs: number,
 ): RouteState<T> & { refresh(): void } {
   const { token } = useContext(AdminToken)
+  const current = useRef(query)
+  current.current = query
   const [state, setState] = useState<RouteState<T>>({})
   const latest = useRef(0)
   const refresh = async (): Promise<void> => {
     // A slow response from before a repair must not replace a later one.
     const request = ++latest.current
-    const path = `${route}?${new URLSearchParams(query)}`
+    const path = `${route}?${new URLSearchParams(current.current)}`
     const next = await read<T>(path, token, ENTITY_TIMEOUT_MS).then(
       (data) => ({ data }),
       ({ message }: Error) => ({ error: message }),

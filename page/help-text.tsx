@@ -1,6 +1,6 @@
 import { Message } from './id.tsx'
 
-const NAME = '(?:entities|tasks) [a-z]+|status|links|forget|drain|weight|keygen|doctor'
+const NAME = '(?:entities|tasks|queues) [a-z-]+|status|links|forget|drain|weight|keygen|doctor'
 /** An argument is a word that the shell would accept, unless the word continues the sentence. */
 const ARGUMENT = String.raw`'[^']*'(?:\\''[^']*')*|(?!(?:and|or|if|to|with|finds)\s)[^\s,;\`)]+`
 const COMMAND = new RegExp(String.raw`\`?\b(gyre (?:${NAME})\b(?: (?:${ARGUMENT}))*)\`?`)

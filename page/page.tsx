@@ -23,6 +23,7 @@ import { Login } from './login.tsx'
 import { Members } from './members.tsx'
 import { usePeers, withPeerTroubles } from './peers.ts'
 import { usePolling } from './polling.ts'
+import { Queues } from './queues.tsx'
 import { Rings } from './rings.tsx'
 import { Schedules } from './schedules.tsx'
 import { runningKeysOf } from './running-keys.ts'
@@ -52,7 +53,7 @@ function Page() {
   const [wish, setWish] = useState<ActionRequest>()
   const [figures, setFigures] = useState<FigureHistory>({ samples: [] })
   const [selection, select] = useSelection()
-  const tokenState = useTokenState()
+  const tokenState = useTokenState(seen !== undefined && lost === undefined)
   const [now, setNow] = useState(Date.now())
   const peers = usePeers(seen?.status)
   usePolling(async () => {
@@ -151,6 +152,13 @@ function Page() {
           <Members status={status} keys={keys} pages={pages} act={act} />
           <Changes />
         </div>
+        <Queues
+          status={status}
+          history={figures}
+          isLost={lost !== undefined}
+          request={selection}
+          show={select}
+        />
         <Entities
           status={status}
           history={figures}

@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 
 /** The entity type, and possibly the entity, that is shown. A new object scrolls to it again. */
 export type Selection = { readonly type: string; readonly key?: string }
@@ -6,6 +6,18 @@ export type Selection = { readonly type: string; readonly key?: string }
 function readSelection(): Selection | undefined {
   const { type, key } = Object.fromEntries(new URLSearchParams(location.hash.slice(1)))
   return type ? { type, ...(key && { key }) } : undefined
+}
+
+/** Returns the reference for the heading of a type, which receives the focus when the type is selected. */
+export function useHeading(request: Selection | undefined) {
+  const heading = useRef<HTMLHeadingElement>(null)
+  useEffect(() => {
+    // The view of a key takes the focus itself.
+    if (request === undefined || request.key !== undefined) return
+    heading.current?.focus({ preventScroll: true })
+    heading.current?.closest('section')?.scrollIntoView()
+  }, [request])
+  return heading
 }
 
 /**

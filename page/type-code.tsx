@@ -22,7 +22,7 @@ export function TypeCode({ summary }: { readonly summary: TypeSummary }) {
         const columns = [title, `${runs}/s`, 'Errors/s', 'Mean', 'p99', `${runs}, total`]
         return (
           rows.length > 0 && (
-            <div class="queue wide" key={label}>
+            <div class="compact broad" key={label}>
               <Table caption={caption} columns={[...columns, 'Errors, total']}>
                 {rows.map(([name, of]) => (
                   <tr key={name}>

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import { isQueue } from '../lib/base/status/queue-view.ts'
 import { type Status, compare, formatDuration } from './data.ts'
 import type { TypeSummary } from './entity-figures.ts'
 import { Id, Ids } from './id.tsx'
@@ -30,13 +31,16 @@ export function TypeMembers({
     // A leaving member finishes its tasks after it has left the ring.
     ({ member, gauges }) => (inRing.has(member) || gauges?.runningTasks ? 'hosts' : 'callers'),
   )
-  const hasTasks = ['tasks', 'runningTasks', 'waitingTasks'].some((name) => summary.total(name) > 0)
+  // Each key of a queue has only one task, however many jobs it has.
+  const hasTasks =
+    !isQueue(summary.figures) &&
+    ['tasks', 'runningTasks', 'waitingTasks'].some((name) => summary.total(name) > 0)
   const measured = hosts.filter(({ gauges }) => gauges?.memoryBytes !== undefined)
   const shown = isAll ? undefined : ROWS
   return (
     <>
       {measured.length > 0 && (
-        <div class="queue">
+        <div class="compact">
           <Table caption="Memory" columns={['Member', 'Used', 'Limit', 'Share']}>
             {measured.slice(0, shown).map(({ member, gauges = {} }) => {
               const { memoryBytes: used, memoryLimitBytes: limit } = gauges
@@ -61,9 +65,9 @@ export function TypeMembers({
         </div>
       )}
       {hasTasks && (
-        <div class="queue">
+        <div class="compact">
           <Table caption="Task queue" columns={['Member', 'Running', 'Waiting', 'Oldest waiting']}>
-            {hosts.slice(0, shown).map(({ member, gauges = {} }) => {
+            {hosts.slice(0, shown).map(({ member, gauges = {}, lacksKeys }) => {
               const { runningTasks = 0, waitingTasks = 0, oldestWaitingSeconds: seconds } = gauges
               return (
                 <tr key={member}>
@@ -71,7 +75,7 @@ export function TypeMembers({
                     <Id id={member} />
                   </th>
                   <td>{runningTasks.toLocaleString()}</td>
-                  <td>{`${gauges.waitingTasksIncomplete ? '≥ ' : ''}${waitingTasks.toLocaleString()}`}</td>
+                  <td>{`${gauges.waitingTasksIncomplete || lacksKeys ? '≥ ' : ''}${waitingTasks.toLocaleString()}`}</td>
                   <td>
                     {waitingTasks > 0 && seconds >= 0 ? formatDuration(1_000 * seconds) : '–'}
                   </td>

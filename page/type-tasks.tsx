@@ -1,5 +1,6 @@
 import type { ComponentChild } from 'preact'
 import { useContext, useEffect, useState } from 'preact/hooks'
+import { shellQuote } from '../lib/base/printable.ts'
 import { describeRate } from '../lib/base/status/task-rule-text.ts'
 import { AdminToken } from './admin-token.tsx'
 import { ConfirmDialog } from './confirm-dialog.tsx'
@@ -43,7 +44,7 @@ interface TypeTasksProps {
   readonly type: string
   /** Whether the figures show a rule. Reading the rules queries every host. */
   readonly hasRules: boolean
-  /** A total that changes whenever a task fails. */
+  /** A total that changes whenever a task fails, or a failed task is kept or removed. */
   readonly failures: number
   readonly everyMs: number
   link(key: string): ComponentChild
@@ -172,7 +173,16 @@ export function TypeTasks({ type, hasRules, failures, everyMs, link }: TypeTasks
       {failed instanceof Error ? (
         <p class="busy">The failed tasks cannot be listed: {failed.message}</p>
       ) : (
-        failed && <Failed {...failed} ageMs={ageMs} selector={listed} link={link} retry={retry} />
+        failed && (
+          <Failed
+            {...failed}
+            type={type}
+            ageMs={ageMs}
+            selector={listed}
+            link={link}
+            retry={retry}
+          />
+        )
       )}
     </section>
   )
@@ -227,13 +237,13 @@ function limitsOf({ paused, running, rate }: Rule): string {
   return limits.filter(Boolean).join(', ') || 'unlimited'
 }
 
-interface FailedProps extends FailedTasks, Pick<TypeTasksProps, 'link'> {
+interface FailedProps extends FailedTasks, Pick<TypeTasksProps, 'type' | 'link'> {
   readonly ageMs: number
   readonly selector: Selector
   retry(task: FailedTasks['tasks'][number]): () => void
 }
 
-function Failed({ tasks, unreadable, cursor, ageMs, selector, link, retry }: FailedProps) {
+function Failed({ type, tasks, unreadable, cursor, ageMs, selector, link, retry }: FailedProps) {
   const isPartial = cursor !== undefined || unreadable.length > 0 || tasks.length > SHOWN_TASKS
   return (
     <>
@@ -266,7 +276,8 @@ function Failed({ tasks, unreadable, cursor, ageMs, selector, link, retry }: Fai
       <p class={isPartial ? 'busy' : 'quiet'}>
         {isPartial ? (
           <>
-            This list is incomplete. Run <code>gyre tasks list</code> for all failed tasks.
+            This list is incomplete. For all failed tasks, run{' '}
+            <code>gyre tasks list {shellQuote(type)} --status failed</code>.
           </>
         ) : (
           tasks.length === 0 && 'No failed task was found.'
