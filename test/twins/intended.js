@@ -10,4 +10,34 @@
  * @property {(program: object, previous: number) => number} increase The amount by which each figure is
  * expected to be worse. `previous` is the figure of the release.
  */
-export const INTENDED_DIFFERENCES = []
+export const INTENDED_DIFFERENCES = [
+  {
+    figures: /^failed (in total|\w+ (UNOWNED|DEADLINE))$/,
+    reason:
+      'The requests for the slots of a silent owner of carried state fail instead of losing that state.',
+    appliesTo: waitsForSilentOwner,
+    increase: () => 350,
+  },
+  {
+    figures: /^done /,
+    reason: 'The requests that fail during the wait for a silent owner are not done.',
+    appliesTo: waitsForSilentOwner,
+    increase: (_program, previous) => 0.2 * previous,
+  },
+  {
+    figures: /^longest /,
+    reason: 'A request waits for a silent owner until its timeout.',
+    appliesTo: waitsForSilentOwner,
+    increase: () => 5_000,
+  },
+  {
+    figures: /^bytes sent$/,
+    reason: 'A request is retried throughout its wait for a silent owner.',
+    appliesTo: waitsForSilentOwner,
+    increase: (_program, previous) => 7.5 * previous,
+  },
+]
+
+function waitsForSilentOwner({ usesCarry, event }) {
+  return usesCarry === true && event === 'partition'
+}
