@@ -12,3 +12,20 @@ t.test('a voter that completes the quorum late causes no violation', (t) =>
     t.equal(rings.filter((ring) => ring.owns('')).length, 1)
   }),
 )
+
+for (const hangMs of [undefined, 45_000]) {
+  t.test(`the wait for a lost host's state causes no violation (hangMs: ${hangMs})`, (t) =>
+    simulate({ nodes: 3, seed: 1 }, async (world) => {
+      const rings = (await world.joinAll()).map((cluster) => {
+        const ring = cluster.on('fault', () => {}).ring('carts', { slots: 8, hangMs })
+        ring.carry({ release() {}, acquire() {} })
+        return ring
+      })
+      await world.sleep(5_000)
+      world.crash(2)
+      const crashedAt = world.now
+      await world.until(() => rings[0].owned.length + rings[1].owned.length === 8, 60_000)
+      t.ok(world.now - crashedAt > (hangMs ?? 30_000))
+    }),
+  )
+}
