@@ -22,6 +22,8 @@ t.test('every slot has one owner after a partition', { skip }, async (t) => {
   const optionsOf = (index) => ({
     build: index % 2 === 0 ? built(PREVIOUS_RELEASE) : undefined,
     protocol: { flapDamping: false },
+    // By default, the members of this build would take over no slot in such brief partitions.
+    carryOptions: { minorityWaitMs: 0 },
   })
   const lan = await startLan(t, { nodes: 4, services: ['carry'], optionsOf })
   const owned = async () =>

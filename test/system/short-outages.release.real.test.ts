@@ -4,8 +4,8 @@ import '../support/children.js'
 import { withoutNamespaces } from '../support/namespace.js'
 import { startLan } from './faulty-member/lan.js'
 
-// In an outage of about three seconds, a member takes over some of its peers' slots before it notices
-// its isolation. The simulator covers far more timings, and this test confirms the result.
+// With `minorityWaitMs: 0`, a member takes over some of its peers' slots in an outage of about three
+// seconds. The simulator covers far more timings, and this test confirms the result.
 
 const OUTAGES = 20
 const NODES = 4
@@ -13,7 +13,10 @@ const skip = withoutNamespaces()
 
 t.test("a short outage loses no healthy member's state", { skip }, async (t) => {
   // Flap damping would lengthen the suspicions, so that later outages would cause no takeover.
-  const optionsOf = () => ({ protocol: { flapDamping: false } })
+  const optionsOf = () => ({
+    protocol: { flapDamping: false },
+    carryOptions: { minorityWaitMs: 0 },
+  })
   const lan = await startLan(t, { nodes: NODES, services: ['carry'], optionsOf })
   let contested = 0
   for (let round = 1; round <= OUTAGES; round++) {

@@ -3,7 +3,7 @@ import { closeSync, openSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { CURRENT_BUILD, loadBuild } from '../../../bench/entities/build.js'
 
-const { services, build = CURRENT_BUILD, ...options } = JSON.parse(process.argv[2])
+const { services, carryOptions, build = CURRENT_BUILD, ...options } = JSON.parse(process.argv[2])
 const gyre = await loadBuild(build, ['.', './entities', './http'])
 const { joinCluster, Entity, entities, memoryStore, httpOnRing, pathPart } = gyre
 const cluster = (await joinCluster(options)).on('fault', () => {})
@@ -43,7 +43,8 @@ const SERVICES = {
   },
   /** Counts the calls for each slot, and moves the count with the slot. */
   carry() {
-    const ring = cluster.ring('carry', { slots }).on('invalidate', () => invalidations++)
+    const ring = cluster.ring('carry', { slots, ...carryOptions })
+    ring.on('invalidate', () => invalidations++)
     ring.carry({
       release: ({ slot }) => Buffer.of(counts.get(slot)),
       acquire({ slot }, state) {
