@@ -135,6 +135,8 @@ export const RINGS: Readonly<Record<string, Script>> = {
           return Buffer.from('hello')
         })
       }
+      // The members announce their handlers, which is not part of this transcript.
+      await stage.world.sleep(3_000)
       const key = ['k', 'l', 'm', 'n'].find((one) => rings[1].owns(one)) as string
       begin()
       say(`a forwards ${key}, which b owns`)
