@@ -203,13 +203,14 @@ const orders: Recipe = {
 t.test(
   'state that is discarded after a loss of the quorum is reported with that cause',
   async (t) => {
+    // The members contest each other's leases only once the partition has outlasted `hangMs`.
     const faults = [
-      { kind: 'kill', nodes: [2], atMs: 8_000, with: { down: 14_000 } },
-      { kind: 'partition', groups: [[0, 2], [1]], atMs: 14_000, forMs: 3_400 },
+      { kind: 'kill', nodes: [2], atMs: 8_000, with: { down: 44_000 } },
+      { kind: 'partition', groups: [[0, 2], [1]], atMs: 14_000, forMs: 33_400 },
     ]
     let output
     const clients = (world, sql) => (({ output } = world), carry.clients(world, sql))
-    await prepareRecipe(t, { ...carry, clients })({ faults, durationMs: 23_000 })
+    await prepareRecipe(t, { ...carry, clients })({ faults, durationMs: 53_000 })
     t.ok(output.lines.some(({ text }) => /^STATE_LOST.*the lease expired/.test(text)))
   },
 )
