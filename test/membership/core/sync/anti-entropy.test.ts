@@ -169,7 +169,7 @@ t.test('syncing', async (t) => {
       t.match(answer.reason, /./)
       return answer.refusal
     }
-    t.equal(refusal({ version: 3 }), 'VERSION_MISMATCH')
+    t.equal(refusal({ version: core.WIRE_VERSIONS.most + 1 }), 'VERSION_MISMATCH')
     t.equal(refusal({ label: 1, cluster: 'other' }), 'CLUSTER_MISMATCH')
     t.equal(refusal({ buckets: new Uint8Array(5) }), 'BAD_REQUEST')
     const ahead = a.recordOf('b', (100 + 86_400 * 366) << 2)
