@@ -1,62 +1,63 @@
 import t from 'tap'
 // @ts-expect-error -- The benchmarks have no type declarations.
-import { CURRENT_BUILD, loadBuild } from '../../bench/entities/build.js'
+import { CURRENT_BUILD, SHARED_KEYS, loadBuild } from '../../bench/entities/build.js'
 import { countsOf } from '../../lib/base/status/queue-view.js'
 import { runOperation } from '../../lib/entities/backups/index.js'
 import { keyOn } from '../entities/members.js'
+import { SharedStore } from '../support/accounts.js'
+import { until } from '../support/until.js'
 import { built, nameOf, PREVIOUS_RELEASE } from './releases.js'
 
 t.test(
-  `a view of a queue says that it lacks the share of ${nameOf(PREVIOUS_RELEASE)}`,
+  `a view of a queue lacks the share of ${nameOf(PREVIOUS_RELEASE)}, and says so`,
   async (t) => {
-    const current = await loadBuild(CURRENT_BUILD, ['.', './entities', './sim'])
-    const previous = await loadBuild(built(PREVIOUS_RELEASE), ['.', './entities'])
-    await current.simulate({ nodes: 2, seed: 1 }, async (world) => {
-      const ran = []
-      let isDown = true
-      const work = (job) => (isDown ? Promise.reject(new Error('the API is down')) : ran.push(job))
-      const start = (gyre, node) =>
-        node.run(async () => {
-          const member = { cluster: 'shop', id: node.id, bind: node.endpoint, unencrypted: 'allow' }
-          const cluster = await gyre.joinCluster({ ...member, seeds: [world.node(0).endpoint] })
-          const options = { store: { ...node.store.entities, shared: true }, ring: { slots: 16 } }
-          return {
-            cluster: cluster.on('fault', () => {}),
-            jobs: gyre.queue(cluster, 'jobs', work, options),
-          }
-        })
-      for (const index of [0, 1]) if (!world.node(index).up) world.start(index)
-      const hosts = [await start(current, world.node(0)), await start(previous, world.node(1))]
-      const run = (name, request = {}): Promise<any> =>
-        world.node(0).run(() => runOperation(hosts[0].cluster, 'jobs', name, request))
-      await world.sleep(10_000)
-      const [own, other] = hosts.map(({ jobs }) => keyOn(jobs))
-      const add = (key, job) => world.node(0).run(() => hosts[0].jobs.get(key).add(job))
-      const id = await add(own, 'set aside')
-      await Promise.all([add(own, 'failing'), add(other, 'old')])
-      await world.sleep(10_000)
-
-      t.match(countsOf(await run('figures')), {
-        waiting: 1,
-        failing: 1,
-        gaps: [/node-1 .*earlier release/],
+    const [store, hosts, ran] = [new SharedStore(), [], []]
+    let isDown = true
+    const work = (job) => (isDown ? Promise.reject(new Error('the API is down')) : ran.push(job))
+    for (const [id, folder] of Object.entries({
+      new: CURRENT_BUILD,
+      old: built(PREVIOUS_RELEASE),
+    })) {
+      const gyre = await loadBuild(folder, ['.', './entities'])
+      const seeds = hosts.map(({ cluster }) => cluster.self.endpoint)
+      const cluster = await gyre.joinCluster({ id, bind: '127.0.0.1:0', keys: SHARED_KEYS, seeds })
+      t.teardown(() => cluster.close())
+      cluster.on('fault', () => {})
+      hosts.push({
+        cluster,
+        jobs: gyre.queue(cluster, 'jobs', work, { store, ring: { slots: 16 } }),
       })
-      t.match(await run('queues.keys'), { keys: [{ key: own }], silent: ['node-1'] })
-      const refusal = { code: 'NO_HANDLER', message: /"node-1" .* earlier release/ }
-      await t.rejects(run('queues.jobs', { key: other }), refusal)
-      await t.rejects(run('queues.change', { key: other, action: 'clear' }), refusal)
+    }
+    await until(() =>
+      hosts.every(({ jobs: { ring } }) => ring.status.settled && ring.owned.length > 0),
+    )
+    const [{ cluster, jobs }] = hosts
+    const run = (name, request = {}): Promise<any> => runOperation(cluster, 'jobs', name, request)
+    const [own, other] = hosts.map((host) => keyOn(host.jobs))
+    const id = await jobs.get(own).add('set aside')
+    await Promise.all([jobs.get(own).add('failing'), jobs.get(other).add('old')])
+    await until(async () => countsOf(await run('figures')).failing > 0)
 
-      t.same(await run('queues.change', { key: own, action: 'set-aside', job: id }), { changed: 1 })
-      await world.sleep(5_000)
-      t.same(await run('queues.change', { key: own, action: 'replay' }), { changed: 1 })
-      await world.node(0).run(() => hosts[0].cluster.leave())
-      isDown = false
-      await world.sleep(60_000)
-      t.same(
-        ran.filter((job) => job !== 'old'),
-        ['failing', 'set aside'],
-        'a rollback continues',
-      )
+    t.match(countsOf(await run('figures')), {
+      waiting: 1,
+      failing: 1,
+      gaps: [/old .*earlier release/],
     })
+    t.match(await run('queues.keys'), { keys: [{ key: own }], silent: ['old'] })
+    const refusal = { code: 'NO_HANDLER', message: /"old" .* earlier release/ }
+    await t.rejects(run('queues.jobs', { key: other }), refusal)
+    await t.rejects(run('queues.change', { key: other, action: 'clear' }), refusal)
+
+    t.same(await run('queues.change', { key: own, action: 'set-aside', job: id }), { changed: 1 })
+    await until(async () => (await run('queues.jobs', { key: own })).setAside.total === 1)
+    t.same(await run('queues.change', { key: own, action: 'replay' }), { changed: 1 })
+    await cluster.leave()
+    isDown = false
+    await until(() => ran.includes('set aside'))
+    t.same(
+      ran.filter((job) => job !== 'old'),
+      ['failing', 'set aside'],
+      'the jobs outlast a rollback',
+    )
   },
 )
