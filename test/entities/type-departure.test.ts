@@ -2,9 +2,8 @@ import t from 'tap'
 import { Entity } from '../../lib/entities/index.js'
 import { objectsOnRing } from '../../lib/objects/index.js'
 import { type Members, never, sleep, withMembers } from './members.js'
-import { range } from './queues/queues.js'
 
-const ROOMS = range(12).map((at) => `room ${at}`)
+const ROOMS = Array.from({ length: 12 }, (_, at) => `room ${at}`)
 
 class Score extends Entity<any> {
   state = 0
