@@ -32,10 +32,16 @@ export function repairJobs(
     return Number(current.retryAt !== undefined)
   }
   const unfinished = action === 'clear' ? (codec.backlogOf(record)?.jobs ?? 0) : 0
-  const count = unfinished + (failuresIn(codec, record)?.size ?? 0)
+  const failures = failuresIn(codec, record)
+  const count = unfinished + (failures?.size ?? 0)
   const isReplaying = tasksNamed(record.tasks, REPLAY_TASK).length > 0
   if (count === 0 || (action === 'replay' && isReplaying)) return 0
   if (action !== 'replay') empty(record, FAILED_LOG)
+  // A job can be set aside before the callback runs. With outdated gaps, its key would seem empty.
+  if (action !== 'replay' && failures?.removed.length) {
+    const state = { ...(codec.decode(record.state) as object), removed: [] }
+    record.state = codec.encode(state, action, 'state')
+  }
   if (action === 'clear') {
     empty(record, WAITING_LOG)
     record.tasks = undefined

@@ -155,6 +155,24 @@ t.test('the actions on a whole key count its jobs, also during a pause', async (
   }
 })
 
+t.test('a job that is set aside during a discard is either counted or kept', async (t) => {
+  await withMembers(1, async (members) => {
+    const { add, change, jobs } = await openScripted(members)
+    for (const delayMs of [0, 1, 2, 4, 8, 16]) {
+      const key = `after ${delayMs} ms`
+      const ids = await add(key, 'bad 1', 'bad 2', 'bad 3', 'hang')
+      // The state remembers a gap in the list.
+      await change('discard', key, ids[1])
+      const [, discarded] = await Promise.all([
+        change('set-aside', key, ids[3]),
+        sleep(delayMs).then(() => change('discard', key)),
+      ])
+      await sleep(1_000)
+      t.equal(discarded + (await jobs.get(key).status()).failed, 3, key)
+    }
+  })
+})
+
 t.test('clearing a key aborts its running job, and later jobs still run', async (t) => {
   await withMembers(1, async (members) => {
     const signals = []
