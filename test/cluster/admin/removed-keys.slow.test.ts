@@ -8,8 +8,6 @@ import { rounds } from '../../support/rounds.js'
 
 // Tests what a rotation does to the connections between members.
 
-t.setTimeout(600_000)
-
 const keys = newKey()
 const between = (source, target) => source + target === 3 && source * target === 2
 /** The rules that make the members 1 and 2 use each kind of connection. */
