@@ -91,9 +91,9 @@ const CHECKS: Record<string, Check> = {
   'Member id': joining((size) => ({ id: text(size) })),
   'Cluster name': joining((size) => ({ cluster: text(size) })),
   'Name of a zone, host or role': joining((size) => ({ zone: text(size) })),
-  // The encoding of `meta` takes 3 bytes, and gyre's own fields take 19.
+  // The encoding of `meta` takes 3 bytes, and gyre's own fields take 17.
   'Encoded metadata of a member': onMember((size, cluster) =>
-    cluster.setMeta(Buffer.alloc(size - 22)),
+    cluster.setMeta(Buffer.alloc(size - 20)),
   ),
   'Encryption keys of a member': joining((size) => ({
     keys: list(size, (i) => Buffer.alloc(32, i + 1)),
