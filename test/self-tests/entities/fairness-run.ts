@@ -63,15 +63,16 @@ export class FairnessRun {
     const broken = (service.brokenNode = oneOf(NODES))
     const id = world.node(broken).cluster?.id as string
     await service.start(keys, () => ({ ms, isRetried: true }))
-    const isNamed = (): boolean => service.problems.some(({ members }) => members.includes(id))
-    const wasNamed = await this.within(3_000, isNamed)
+    await world.sleep(3_000 * Math.random())
     if (Math.random() < 0.5) await this.restart(oneOf(others(FAIRNESS_NODES, [broken])))
     await this.waitForEnds(keys, 5 * MINUTE_MS)
     const failed = keys.filter((key) => service.ends.get(key)?.status !== 'completed').length
     this.forbid(failed > 1, `${failed} of ${keys.length} tasks have failed for good`)
-    this.forbid(!wasNamed, 'the status does not name the worker')
+    // Blame needs a success on another member and a later failure here, so the tasks must continue.
+    await service.start(keysOf('b', 40 * PLACES), () => ({ ms: 5_000, isRetried: true }))
+    const isNamed = (): boolean => service.problems.some(({ members }) => members.includes(id))
+    this.forbid(!(await this.within(RECOVERY_MS, isNamed)), 'the status does not name the worker')
     service.brokenNode = undefined
-    await service.start(keysOf('b', 40 * PLACES), () => ({ ms: 5_000 }))
     const hasRecovered = await this.within(RECOVERY_MS, () => service.active.length === PLACES)
     this.forbid(!hasRecovered, 'the repaired worker does not use its places')
   }
