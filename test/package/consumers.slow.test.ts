@@ -75,7 +75,7 @@ t.test('the package is small and passes publint and attw', async (t) => {
 })
 
 const BUILT_IN_STORE = 'lib/entities/stores/built-in-store.ts'
-const TLS_SETTINGS = 'lib/network/transport/pre-shared-key-tls.ts'
+const SOCKET_MODULES = ['pre-shared-key-tls', 'self-connections']
 
 t.test('extensions without access to the internals use only the published types', async (t) => {
   const dir = t.testdir()
@@ -105,11 +105,12 @@ declare module '../../entities/stores/entity-store.js' {
   interface EntityStore { builtInOpen?: EntityStore['open'] | undefined }
 }`,
   )
-  // The peer port shares its TLS settings with the connections between members.
-  cpSync(TLS_SETTINGS, join(dir, TLS_SETTINGS))
+  // HTTP connections share their TLS settings and their check of the other end with those between members.
+  for (const file of SOCKET_MODULES.map((name) => `lib/network/transport/${name}.ts`))
+    cpSync(file, join(dir, file))
   writeFileSync(
     join(dir, 'lib/network/transport/internal.ts'),
-    "export * from './pre-shared-key-tls.js'",
+    SOCKET_MODULES.map((name) => `export * from './${name}.js'`).join('\n'),
   )
   // The database seeds tell a member its own address, and whether their list may be incomplete.
   writeFileSync(
@@ -158,6 +159,7 @@ declare module '../../cluster/cluster.js' {
       define(setting: string, givenMs: number | undefined, defaultMs: number): () => number
     }
     abandonRequests(): void
+    reportFault(error: Error): void
     delayDeparture(): { isHandingOff(ring: string): boolean; end(): void }
   }
 }
@@ -198,6 +200,7 @@ declare module '../../cluster/rings/cluster-ring.js' {
       'reachability',
       'response-watch',
       'ring-listener',
+      'tunnel-socket',
     ].map((name) => `lib/adapters/http/${name}.ts`),
     'only these files need the exception',
   )
