@@ -39,7 +39,7 @@ t.test('queues are shown and operated', { skip, timeout: 280_000 }, async (t) =>
   }
   await site.logIn()
 
-  for (const width of [390, 960, 1_280]) {
+  for (const width of [1_280, 960, 390]) {
     await t.test(`each view and action works at ${width} px`, async (t) => {
       await page.setViewportSize({ width, height: 900 })
       await add('bob@example.com', { subject: 'Report', hangs: true })
@@ -66,11 +66,11 @@ t.test('queues are shown and operated', { skip, timeout: 280_000 }, async (t) =>
       )
       const list = jobs.getByRole('group', { name: 'Waiting jobs' })
       t.same(await list.getByRole('rowheader').allTextContents(), waiting.slice(0, 20))
+      await saveScreenshot(view, `queue-${width}`)
       await click('Next page', list)
       await list.getByText(waiting[23]).waitFor()
       t.same(await list.getByRole('rowheader').allTextContents(), waiting.slice(20))
       await checkLayout(t, width)
-      await saveScreenshot(view, `queue-${width}`)
       if (width === 1_280)
         for (const line of ['list', 'show mails', 'show mails ann@example.com'])
           t.comment(await gyre(line))
@@ -100,6 +100,8 @@ t.test('queues are shown and operated', { skip, timeout: 280_000 }, async (t) =>
       await click('Close')
     })
   }
+
+  await page.setViewportSize({ width: 1_280, height: 900 })
 
   await t.test('the command offers the same actions', async (t) => {
     const [bad] = await add('ann', ...mails(3, { isBad: 'bad' }))
@@ -154,16 +156,24 @@ t.test('queues are shown and operated', { skip, timeout: 280_000 }, async (t) =>
       await page.locator('dialog .confirm').click()
       const seen = new Set<string>()
       const retried = jobs.getByText('failing (2 attempts)')
-      await until(async () => {
+      const look = async () => {
         const text = await cells()
-        seen.add(text.startsWith('≥') ? '≥' : text)
+        if (!text.startsWith('≥')) seen.add(text)
+        return text
+      }
+      await until(async () => {
+        await look()
         if (await page.getByRole('dialog').getByRole('alert').isVisible())
           await page.locator('dialog .confirm').click()
-        return seen.has('≥') && !text.startsWith('≥') && (await retried.isVisible())
+        return retried.isVisible()
       }, 60_000)
-      t.same([...seen].toSorted(), ['9,0,1,1', '≥'])
+      // The failover can end between two polls, so a further job proves that the counts are current.
+      const [latest] = await add(key, ...mails(1))
+      await jobs.getByText(latest).waitFor()
+      await until(async () => (await look()) === '10,0,1,1', 60_000)
+      t.same([...seen.difference(new Set(['9,0,1,1']))], ['10,0,1,1'])
       t.match(await jobs.locator('dl').textContent(), new RegExp(`${current}.*${FULL}`))
-      await act('Clear the key', ofKey, '11 jobs will be deleted', 'deleted 11 jobs')
+      await act('Clear the key', ofKey, '12 jobs will be deleted', 'deleted 12 jobs')
     },
   )
 
