@@ -1,6 +1,6 @@
 import { countOf } from '../count-of.js'
 
-// What the status page and `gyre queues` know about a queue. Times are milliseconds since the Unix epoch.
+// The descriptions of a queue for the status page and `gyre queues`. Times are milliseconds since the Unix epoch.
 
 export const QUEUE_ACTIONS = ['retry', 'set-aside', 'replay', 'discard', 'clear'] as const
 export type QueueAction = (typeof QUEUE_ACTIONS)[number]
