@@ -14,8 +14,8 @@ import { renderStatus } from './status-view.js'
 export const STATUS_HELP: string = `gyre status — show the members, rings and problems of a running cluster
 
 ${ADDRESS_HELP}
-  --all                 Also report where the members' views differ, why a member owns no slots, and
-                        the figures and running keys of every member.
+  --all                 Also report where the members' views differ, why a member owns no slots, the
+                        grace period of a stop, and the figures and running keys of every member.
   --key-file FILE       File with the cluster's encryption keys, one per line. Required to query a
                         member of an encrypted cluster on its cluster port.
   --cluster NAME        Name of the cluster (default: gyre).

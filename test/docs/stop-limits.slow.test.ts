@@ -1,18 +1,12 @@
-import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import t from 'tap'
 import { gracefulStop, httpOnRing, pathPart } from '../../lib/adapters/http/index.js'
 import { StateLedger, query } from '../cluster/rings/slow-code.js'
 import { SLOWEST_MS, withSlowRing } from '../cluster/rings/slow-ring.js'
 
-// Checks the time limits of a stop in the deployment guide. The figures come from the page's example.
+// Checks the grace period that the status states against real stops.
 
-const PAGE = readFileSync('docs/operations/deployment.md', 'utf8').replaceAll(/\s+/g, ' ')
-const figure = (pattern: RegExp): number => Number(pattern.exec(PAGE)![1].replaceAll('_', ''))
-const NOTICE_MS = 1_000 * figure(/has a notice period of (\d+) s\./)
-const GRACE_MS = 1_000 * figure(/`terminationGracePeriodSeconds: (\d+)`/)
-const PLAIN_GRACE_MS = 1_000 * figure(/the same service needs [\d +]+ = (\d+) seconds/)
-const LEAVE_MS = 1_000 * figure(/so `leaveMs` is (\d+) s/)
+const NOTICE_MS = 5_000
 
 const hang = () => new Promise(() => {})
 
@@ -34,12 +28,12 @@ function visit(index, key, ms) {
     .catch(() => 'failed')
 }
 
-t.test("the example's service finishes its slowest request before it is killed", (t) => {
-  t.equal(figure(/one ring with `slowestMs: ([\d_]+)`/), SLOWEST_MS)
+t.test('a service finishes its slowest request within its grace period', (t) => {
   const ledger = new StateLedger()
   const setUp = (ring, cluster) => (ledger.carry(ring), gracefulStop(cluster, serve(ring)))
   return withSlowRing({ nodes: 3, setUp }, async ({ world, clusters, parts, keyOf, faults }) => {
     const [own, other] = [keyOf(0), keyOf(1)]
+    const graceMs = NOTICE_MS + clusters[0].status().gracePeriodMs
     const visits = [visit(2, other, SLOWEST_MS)]
     await world.sleep(100)
     // This handoff starts to hold back requests after 15 s.
@@ -56,38 +50,46 @@ t.test("the example's service finishes its slowest request before it is killed",
     visits.push(visit(2, own, SLOWEST_MS), visit(2, other, SLOWEST_MS))
     await world.sleep(900)
     visits.push(visit(0, other, SLOWEST_MS), visit(2, own, SLOWEST_MS))
-    await world.sleep(signalledAt + GRACE_MS - world.now)
+    await world.sleep(signalledAt + graceMs - world.now)
     world.kill(0)
     t.same([await Promise.all(visits), faults, [...ledger.lost]], [Array(5).fill('done'), [], []])
-    t.ok(stoppedMs > 2 * SLOWEST_MS && stoppedMs < GRACE_MS, `the stop took ${stoppedMs} ms`)
+    t.ok(stoppedMs > 2 * SLOWEST_MS && stoppedMs < graceMs, `the stop took ${stoppedMs} ms`)
   })
 })
 
 const ADDRESS_OF = ({ id }) => `${id}:80`
 const SERVICES = [
-  { name: "the example's service", graceMs: GRACE_MS },
-  { name: 'a service without slowestMs', slowestMs: 0, graceMs: PLAIN_GRACE_MS },
-  { name: 'a service with beforeLeave', beforeLeave: hang, graceMs: GRACE_MS + 2 * SLOWEST_MS },
-  { name: 'a service with addressOf', addressOf: ADDRESS_OF, graceMs: GRACE_MS + LEAVE_MS },
-  { name: 'a service with a second ring', hasOtherRing: true, graceMs: GRACE_MS },
+  { name: 'a service with default options', slowestMs: 0, graceMs: 35_000 },
+  { name: 'a service with slowestMs', graceMs: 55_000 },
+  { name: 'a service with beforeLeave', beforeLeave: hang, graceMs: 95_000 },
+  { name: 'a service with timeoutMs', slowestMs: 0, timeoutMs: 60_000, graceMs: 90_000 },
+  { name: 'a service with addressOf', addressOf: ADDRESS_OF, graceMs: 100_000 },
+  { name: 'a service with a second ring', hasOtherRing: true, graceMs: 55_000 },
 ]
 
-for (const service of SERVICES) {
-  const { name, slowestMs = SLOWEST_MS, beforeLeave, addressOf, hasOtherRing, graceMs } = service
+for (const {
+  name,
+  slowestMs = SLOWEST_MS,
+  addressOf,
+  hasOtherRing,
+  graceMs,
+  ...stop
+} of SERVICES) {
   t.test(`${name} needs its grace period, and no more, if every step reaches its limit`, (t) => {
     const setUp = (ring, cluster) => {
       ring.beforeLeave(hang)
       if (addressOf) ring.finalize(hang)
       if (hasOtherRing) cluster.ring('other', { slots: 4 }).beforeLeave(hang)
-      return gracefulStop(cluster, serve(ring, addressOf), { beforeLeave })
+      return gracefulStop(cluster, serve(ring, addressOf), stop)
     }
     return withSlowRing(
       { options: { slowestMs }, setUp },
-      async ({ world, rings, parts, keyOf }) => {
-        const signalledAt = world.now
+      async ({ world, clusters, rings, parts, keyOf }) => {
+        t.equal(clusters[0].status().gracePeriodMs, graceMs)
         if (addressOf) void rings[0].run(keyOf(0), hang)
         void visit(0, 'none', 500_000)
         await world.sleep(NOTICE_MS)
+        const signalledAt = world.now
         await world.node(0).run(parts[0])
         const stoppedMs = world.now - signalledAt
         t.ok(stoppedMs > graceMs - 5_000 && stoppedMs <= graceMs, `the stop took ${stoppedMs} ms`)

@@ -156,8 +156,10 @@ declare module '../../cluster/cluster.js' {
     readonly shutdownLimits: {
       readonly extraMs: number
       leaveMs(): number
+      addStep(longestMs: () => number): void
       define(setting: string, givenMs: number | undefined, defaultMs: number): () => number
     }
+    readonly openRings: import('../../index.js').ClusterRing[]
     abandonRequests(): void
     reportFault(error: Error): void
     delayDeparture(): { isHandingOff(ring: string): boolean; end(): void }

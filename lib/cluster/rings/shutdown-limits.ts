@@ -1,6 +1,9 @@
 import { TIMEOUT_MS } from '../messages/message.js'
 import type { RequestTimeouts } from './routing/request-timeouts.js'
 
+/** The time that a leave needs after the handoff, to flush its messages and announce the departure. */
+const DEPARTURE_MS = 5_000
+
 /**
  * Derives the time limits of this member's shutdown from its ring with the highest `slowestMs`. The
  * limits cover all rings, because slow handlers may use the other rings until they finish.
@@ -12,6 +15,7 @@ export class ShutdownLimits {
   /** The time limit for leaving a ring gracefully. */
   readonly leaveMs: () => number
   private readonly given = new Map<string, number>()
+  private readonly steps: (() => number)[] = []
   private slowest: RequestTimeouts | undefined
 
   constructor(leaveMs: number, isLeaveMsSet: boolean) {
@@ -22,6 +26,16 @@ export class ShutdownLimits {
   /** The time by which the default limits grow. */
   get extraMs(): number {
     return this.slowest?.extraMs ?? 0
+  }
+
+  /** The longest time that the stop of the process takes, if every step reaches its limit. */
+  get gracePeriodMs(): number {
+    return this.steps.reduce((sum, longestMs) => sum + longestMs(), this.leaveMs() + DEPARTURE_MS)
+  }
+
+  /** Registers a step of the stop that precedes or follows the leave. */
+  addStep(longestMs: () => number): void {
+    this.steps.push(longestMs)
   }
 
   /** Returns a function that returns the current value of a limit. */
