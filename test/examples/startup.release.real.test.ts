@@ -9,7 +9,7 @@ import { noPostgres, startPostgres } from '../support/postgres.js'
 
 // Starts the examples from an installed package, using the commands in the documentation.
 
-const page = readFileSync('docs/tutorial.md', 'utf8')
+const page = readFileSync('docs/examples.md', 'utf8')
 const [, further] = /`npm (?:i|install) ([\w@/ -]+)`[^`]*`(?:cd )?node_modules\/gyre`/.exec(page)!
 const commands = [...page.matchAll(/^\| `node (examples\/[^\s`]+)([^`]*)`/gm)]
 
