@@ -46,6 +46,10 @@ t.test(
       while (waitMs === 0)
       await world.sleep(waitMs)
       t.equal(await take(), 0, 'the returned time is long enough')
+      const keys = () => Array.fromAsync(all[(owner + 1) % 3].keys())
+      t.ok((await keys()).includes('acme'))
+      await world.sleep(200_000)
+      t.same(await keys(), [], 'idle buckets are deleted')
     })
   },
 )
