@@ -1,6 +1,6 @@
+import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { Entity, EntityTask, entities } from '../../../lib/entities/index.js'
-import { BLOCKS } from '../../docs/blocks.js'
 import { withMembers } from '../members.js'
 
 // Tests custom stores that were written for a single table.
@@ -104,7 +104,7 @@ t.test('a store that lists keys but loads none does not lose its pause', async (
 })
 
 t.test('the steps for a reused table recover the rows under both names', async (t) => {
-  const { code } = BLOCKS.find((block) => block.code.includes('function recoverRows'))
+  const [code] = /async function recoverRows[^]*?(?=```)/.exec(readFileSync('CHANGELOG.md', 'utf8'))
   const recoverRows = new Function(`return ${code.trim()}`)()
   const database = {}
   const store = separate(database)
