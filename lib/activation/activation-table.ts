@@ -27,6 +27,8 @@ interface ActivationTableOptions<T> {
   readonly idleMs: number
   /** The maximum number of activations. */
   readonly max: number
+  /** Called before an eviction, which it can prevent by pinning the activation. It must not throw. */
+  readonly evicting?: (activation: T) => void
   /** Called after the table has removed an idle activation. It must not throw. */
   readonly evicted?: (activation: T) => void
 }
@@ -78,9 +80,8 @@ export class ActivationTable<T extends Activation> {
 
   /** Evicts the least recently used activation. Returns false if every activation is pinned. */
   evictOldest(): boolean {
-    if (this.oldest === undefined) return false
-    this.evict(this.oldest as T)
-    return true
+    while (this.oldest !== undefined) if (this.evict(this.oldest as T)) return true
+    return false
   }
 
   /** Protects an activation from eviction until the matching `unpin`. */
@@ -127,9 +128,12 @@ export class ActivationTable<T extends Activation> {
     activation.older = activation.newer = undefined
   }
 
-  private evict(activation: T): void {
+  private evict(activation: T): boolean {
+    this.options.evicting?.(activation)
+    if (activation.pins > 0) return false
     this.delete(activation)
     this.options.evicted?.(activation)
+    return true
   }
 
   private readonly evictIdle = (): void => {

@@ -72,6 +72,21 @@ t.test('an object is opened once, stays open while in use, and closes when idle'
   })
 })
 
+t.test('entries lists the objects that are open, and does not keep them open', async (t) => {
+  await withRings(1, SMALL, async (world, [cluster], [ring]) => {
+    const opening = (): Promise<void> => world.sleep(100)
+    const { objects, get } = track(cluster, ring, { idleMs: 1_000, opening })
+    const first = get('a')
+    await world.sleep(50)
+    t.same([objects.size, objects.entries()], [1, []], 'an object is omitted while it opens')
+    const object = await first
+    await world.sleep(900)
+    t.same(objects.entries(), [['a', object]])
+    await world.sleep(200)
+    t.same(objects.entries(), [])
+  })
+})
+
 t.test('exclusive calls take turns', async (t) => {
   await withRings(1, SMALL, async (world, _clusters, [ring]) => {
     const objects = objectsOnRing(ring, { open: () => ({ count: 0 }) })

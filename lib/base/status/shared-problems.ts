@@ -22,6 +22,7 @@ export interface SharedProblem<T> {
 const COUNTED = new Set([
   'BACKUPS_MISSING',
   'HANDOFFS_STUCK',
+  'OBJECTS_FAILING',
   'SLOTS_WAITING',
   'WORKERS_FAILING',
   'WORKERS_STUCK',

@@ -7,6 +7,7 @@ const INTERNAL = [
   ...['edit', 'wake', 'repair', 'import'].map((kind) => `request ${kind}`),
   'DroppedWorker',
   'PageWorker',
+  'SnapshotEntity',
   'WriteCounter',
 ]
 /** These call the handlers of messages and routes, which nothing stores or repeats. See handlers.test.ts. */

@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { Entity, EntityTask, queue } from '../../../lib/entities/index.js'
+import { storedObjects } from '../../../lib/objects/stored/index.js'
 import { schedule } from '../../../lib/schedules/index.js'
 import { sleep } from '../members.js'
 
@@ -114,6 +115,26 @@ export const KINDS: Readonly<Record<string, Kind>> = {
         const run = ({ dueAt }) => trial.isFirstRun(key, dueAt) && work(key)
         schedule(cluster, key, '*/5 * * * * *', run, { store })
       }
+    },
+  },
+  'stored object': {
+    sources: ['RunningEntity', 'isolated objects/stored/index.ts'],
+    // The object starts its work whenever it has been opened and saved, and repeats it until it succeeds.
+    open(host) {
+      async function run(key: string, { save, signal }) {
+        await sleep(0).then(save)
+        while (!signal.aborted && !host.trial.done.has(key))
+          await host.objects.use(key, () => host.work(key)).catch(() => sleep(5_000))
+      }
+      host.objects = storedObjects(host.cluster, 'objects', {
+        ...host.options,
+        open: (key, context) => void run(key, context).catch(() => {}),
+        snapshot: () => 0,
+        keepOpen: () => true,
+      })
+    },
+    startEverywhere({ objects }, keys) {
+      for (const key of keys) if (objects.ring.owns(key)) void objects.use(key, () => {})
     },
   },
   worker: {

@@ -64,7 +64,10 @@ const RULES: Readonly<Record<string, Rule>> = {
   },
 
   'an error on which the work has acted is kept': {
-    gaps: { worker: 'gyre cannot tell that a restarted worker repeats earlier work' },
+    gaps: {
+      worker: 'gyre cannot tell that a restarted worker repeats earlier work',
+      'stored object': 'an object has no attempts, so it calls entities as a client does',
+    },
     // The work falls back to a card, and then fails for 70 s. The wallet is topped up meanwhile.
     holds(kind) {
       const payments: string[] = []
@@ -93,6 +96,7 @@ const RULES: Readonly<Record<string, Rule>> = {
     gaps: {
       call: 'an id remembers the error of a method with nested calls',
       worker: 'gyre cannot tell that a restarted worker repeats earlier work',
+      'stored object': 'an object has no attempts, so it calls entities as a client does',
     },
     holds(kind) {
       let isDown = true

@@ -1,5 +1,6 @@
 import { createServer } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { EntityStore } from '../../../../lib/entities/index.js'
 import type { Cluster, ClusterRing } from '../../../../lib/index.js'
 import { range } from '../slow-code.js'
 import { gyre } from './checkout.js'
@@ -20,6 +21,7 @@ export interface Job {
 export interface Setup {
   readonly cluster: Cluster
   readonly ring: ClusterRing
+  readonly store: EntityStore
   /** The timeout of long requests, unless the ring sets `slowestMs`. */
   readonly timeoutMs: number | undefined
   /** The queue that all workers share. */
@@ -138,6 +140,18 @@ export const KINDS: Readonly<Record<string, Kind>> = {
     serve(setup, handler) {
       const objects = gyre.objectsOnRing(setup.ring, { open: () => ({}), close() {} })
       return serveRoutes(setup, (lane, key) => objects.use(key, () => handler(lane, key)))
+    },
+    connect: forward,
+  },
+
+  'stored objects': {
+    serve(setup, handler) {
+      const { cluster, ring, store } = setup
+      const hooks = { open: () => ({ calls: 0 }), snapshot: ({ calls }) => calls }
+      const objects = gyre.storedObjects(cluster, ring.name, { store, ...hooks })
+      return serveRoutes(setup, (lane, key) =>
+        objects.use(key, (object) => (object.calls++, handler(lane, key))),
+      )
     },
     connect: forward,
   },

@@ -46,7 +46,7 @@ export class Trial {
     cluster.on('fault', () => {})
     this.senders[index] = await world.node(index).run(() => {
       const ring = (this.rings[index] = cluster.ring('service', { slots: 16, ...options.ring }))
-      const setup = { cluster, ring, timeoutMs, jobs }
+      const setup = { cluster, ring, timeoutMs, jobs, store: world.node(index).store.entities }
       const handler = async (lane, key) =>
         (await this.work({ lane, key, ring })) ?? Buffer.from(cluster.id)
       extend?.(ring)
