@@ -19,6 +19,8 @@ import {
 import { IsolationRun } from './isolation/isolation-run.js'
 import { ISOLATION_NODES } from './isolation/subject-service.js'
 import { MEMORY_NODES, MemoryRun } from './memory/memory-run.js'
+import { type ObjectPlan, ObjectRun } from './object-run.js'
+import { OBJECT_NODES } from './objects/list-service.js'
 import { type OrderPlan, OrderRun } from './order-run.js'
 import { SHOP_NODES } from './orders/shop-service.js'
 import { OVERLOAD_CASES, overloadPlan } from './overload/overload-plan.js'
@@ -178,6 +180,15 @@ export function queueCheck(plan?: QueuePlan): NamedSimulation {
   )
 }
 
+/** Returns the check of stored objects, with this plan or with a random plan. */
+export function objectCheck(plan?: ObjectPlan): NamedSimulation {
+  return shipped(
+    'stored objects lose no confirmed change, and keep running, during crashes, partitions and stops',
+    { nodes: OBJECT_NODES, limitMs: HOUR_MS },
+    (world) => new ObjectRun(world, plan),
+  )
+}
+
 const OVERLOAD: NamedSimulation = {
   says: `an overloaded type keeps serving at capacity, says so, and recovers (seeds 1 to ${OVERLOAD_CASES})`,
   options: { nodes: OVERLOAD_NODES, checks: false },
@@ -216,6 +227,7 @@ export const ENTITY_SWEEPS: ReadonlyMap<string, NamedSimulation> = new Map([
   ['entities-call-ids', callIdCheck()],
   ['entities-orders', orderCheck()],
   ['entities-queues', queueCheck()],
+  ['stored-objects', objectCheck()],
   ['entities-overload', OVERLOAD],
   ['entities-memory', MEMORY],
   ['entities-isolation', isolationCheck(isolationPlan)],

@@ -61,7 +61,7 @@ export class HostEvents<Process extends { readonly cluster: SimulatedNode['clust
     return node.up && node.cluster === process?.cluster ? process : undefined
   }
 
-  private async play(event: HostEvent): Promise<void> {
+  async play(event: HostEvent): Promise<void> {
     const { world, hosts } = this
     const victim = oneOf(hosts)
     if (event === 'deploy') {

@@ -6,6 +6,7 @@ import { FAIRNESS_PLANTS } from './fairness-plants.js'
 import { ISOLATION_PLANTS } from './isolation-plants.js'
 import { LOG_PLANTS } from './log-plants.js'
 import { MEMBERSHIP_PLANTS } from './membership-plants.js'
+import { OBJECT_PLANTS } from './object-plants.js'
 import type { Plant } from './plant.js'
 import { OPEN_TURN_PLANTS } from './open-turn-plants.js'
 import { PLACEMENT_PLANTS } from './placement-plants.js'
@@ -51,6 +52,7 @@ export const ALL_PLANTS: readonly Plant[] = [
   ...RUNNER_PLANTS,
   ...FAIRNESS_PLANTS,
   ...QUEUE_PLANTS,
+  ...OBJECT_PLANTS,
 ]
 
 /**
