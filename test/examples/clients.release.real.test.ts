@@ -28,7 +28,7 @@ const SERVERS: Readonly<Record<string, ServerExample>> = {
   'editor/server.js': {
     path: '/',
     socketPath: '/documents/notes',
-    args: (t) => ['--dir', t.testdir()],
+    args: (t) => ['--store', `${t.testdir()}/editor.db`],
   },
   'chat/server.js': { path: '/', socketPath: '/rooms/tea' },
   'compute/server.js': { path: '/100' },
