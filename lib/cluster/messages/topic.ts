@@ -10,7 +10,7 @@ import {
   type QueryOptions,
   ReceivedMessage,
   type SendOptions,
-  mapResult,
+  encodeResult,
 } from './message.js'
 
 /** A message whose body has been decoded to a value. */
@@ -60,13 +60,13 @@ export class Topic<T, R = T> {
 
   /** Registers the handler for this topic, and returns a function that removes it. */
   handle(handler: (message: TypedMessage<T>) => R | void | Promise<R | void>): () => void {
-    return this.cluster.handle(this.name, async (message) => {
+    return this.cluster.handle(this.name, (message) => {
       const body = decodeWith(this.codec, message.body, `${this.name} from ${message.from}`)
       const { topic, from, kind } = message
       const returned = handler(new ReceivedMessage(message, { topic, from, kind, body }))
       // Nobody receives the result of a one-way message, so that result may be any value.
       const isOneWay = kind === 'send' || kind === 'broadcast'
-      return mapResult(returned, (answer) =>
+      return encodeResult(returned, (answer) =>
         answer === undefined || isOneWay ? undefined : this.answers.encode(answer),
       )
     })

@@ -86,6 +86,7 @@ async function work({ jobs }: Setup, handler: Handler, signal: AbortSignal, isOw
 const WORKER_EXEMPTIONS = {
   holds: 'a handoff stops a worker instead of holding back its jobs',
   overload: 'a worker takes its next job only when it has room',
+  responses: 'a worker returns nothing to gyre',
 }
 
 export const KINDS: Readonly<Record<string, Kind>> = {
@@ -142,6 +143,7 @@ export const KINDS: Readonly<Record<string, Kind>> = {
       return serveRoutes(setup, (lane, key) => objects.use(key, () => handler(lane, key)))
     },
     connect: forward,
+    exemptions: { responses: "`use` returns its result to a route's handler, not to gyre" },
   },
 
   'stored objects': {

@@ -126,6 +126,25 @@ async function checkRecovery(t: Test, kind: Kind): Promise<void> {
   t.ok(pausedMs < steadyMs + 1_500, `${pausedMs} ms after a pause`)
 }
 
+function checkReusedResponses(t: Test, kind: Kind): Promise<void> {
+  return Trial.play(kind, 3, async (trial) => {
+    const { world, rings } = trial
+    const response = Buffer.alloc(8)
+    trial.handler = async (_lane, key) => response.fill(' ').fill(key, 0, key.length)
+    const extend = (ring) => ring.carry({ acquire: () => sleep(300), release: () => Buffer.of(1) })
+    await trial.startAll([{ extend }, { extend }])
+    const respond = async (): Promise<unknown[]> => {
+      const outcomes = await Promise.all(KEYS.map((key) => trial.send(0, 'quick', key)))
+      return outcomes.map(({ response, failure }) => response?.trim() ?? failure)
+    }
+    t.same(await respond(), KEYS, 'local and remote requests')
+    const left = rings[1].leave()
+    await world.until(() => rings[1].ownedCount === 0, 5_000)
+    t.same(await respond(), KEYS, 'requests that a handoff has held')
+    await left
+  })
+}
+
 export const RULES: readonly Rule[] = [
   {
     title: 'a member that serves keeps its share while a rolling update adds a worker',
@@ -152,5 +171,10 @@ export const RULES: readonly Rule[] = [
     title: 'an overloaded owner recovers as quickly after a pause as without one',
     subject: 'overload',
     check: checkRecovery,
+  },
+  {
+    title: 'a response is read before any other handler runs',
+    subject: 'responses',
+    check: checkReusedResponses,
   },
 ]

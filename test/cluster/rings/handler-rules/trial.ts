@@ -2,7 +2,7 @@ import type { ClusterRing, ClusterRingOptions } from '../../../../lib/index.js'
 import type { SimulatedWorld } from '../../../../sim/index.js'
 import { leaveAndExit } from '../slow-code.js'
 import { gyre } from './checkout.js'
-import type { Job, Kind, Lane, Send } from './kinds.js'
+import type { Handler, Job, Kind, Lane, Send } from './kinds.js'
 
 /** The handler of a trial. Without a result, its response is the id of its member. */
 type Work = (call: { lane: Lane; key: string; ring: ClusterRing }) => Promise<Uint8Array | void>
@@ -24,6 +24,8 @@ export class Trial {
   readonly world: SimulatedWorld
   readonly rings: ClusterRing[] = []
   work: Work = async () => {}
+  /** Replaces the handler of the members that start later, for a rule that `work` would be too indirect for. */
+  handler: Handler | undefined
   private readonly kind: Kind
   private readonly senders: (Send | undefined)[] = []
   private readonly jobs = new Set<Job>()
@@ -50,7 +52,7 @@ export class Trial {
       const handler = async (lane, key) =>
         (await this.work({ lane, key, ring })) ?? Buffer.from(cluster.id)
       extend?.(ring)
-      return onlySends ? kind.connect?.(setup) : kind.serve(setup, handler)
+      return onlySends ? kind.connect?.(setup) : kind.serve(setup, this.handler ?? handler)
     })
   }
 

@@ -1,42 +1,128 @@
 import t from 'tap'
-import { simulate } from '../../../../sim/index.js'
+import { type SimulatedWorld, simulate } from '../../../../sim/index.js'
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString()
 const bytes = (what: string): Uint8Array => Buffer.from(what)
 
-t.test('handlers and callers may reuse their buffers and values immediately', async (t) => {
-  const names = ['ann', 'bob', 'cat']
+const NAMES = ['ann', 'bob', 'cat', 'dan', 'eve']
+/** The ways in which a handler can return the result of `respond`. */
+const STYLES = {
+  synchronous: (respond) => respond,
+  async: (respond) => async (request) => respond(request),
+  awaiting: (respond) => async (request) => respond(await request),
+}
+const TRACING = {
+  outgoing: (_about, call) => call('trace'),
+  incoming: (_about, _context, handle) => handle(),
+}
+
+/** Starts two members, all of whose handlers and codecs return the same buffer or object. */
+async function setUp(world: SimulatedWorld, style, tracing?) {
   const [reused, value] = [Buffer.alloc(3), { name: '' }]
-  const fill = ({ body }: { body: Uint8Array }): Uint8Array => reused.fill(body)
-  const set = ({ body }: { body: string }): typeof value => Object.assign(value, { name: body })
-  await simulate({ nodes: 2, seed: 11 }, async (world) => {
+  const started: string[] = []
+  const fill = style(({ body }) => (started.push(text(body)), reused.fill(body)))
+  const set = style(({ body }) => Object.assign(value, { name: body }))
+  const echo = style(({ body }) => body)
+  const codec = { encode: (name: string) => reused.fill(name), decode: text }
+  const clusters = await Promise.all([0, 1].map((index) => world.join(index, { tracing })))
+  const rings = clusters.map((cluster) => cluster.ring('jobs', { slots: 64 }))
+  for (const [index, ring] of rings.entries()) {
+    const cluster = clusters[index]
+    for (const typed of [ring.route('json'), cluster.topic('json')]) typed.handle(set)
+    for (const typed of [ring.route('codec', codec), cluster.topic('codec', codec)])
+      typed.handle(echo)
+    cluster.handle('fill', fill)
+    ring.handle('fill', fill)
+    ring.handle('exclusive', fill, { exclusive: true })
+    ring.peers.handle('fill', (body) => fill({ body }))
+    ring.handle('key', ({ key }) => world.sleep(1).then(() => key as Uint8Array))
+  }
+  await world.sleep(3_000)
+  await Promise.all(rings.map((ring) => ring.settled()))
+  const owner = rings[0].owner('x').member.id
+  const keys = Array.from({ length: 40 }, (_, index) => `key-${index}`)
+  const ownKeys = keys.filter((key) => rings[0].owner(key).member.id === owner)
+  const waysOf = (index: number) => {
+    const [cluster, ring, key] = [clusters[index], rings[index], Buffer.alloc(3)]
+    const nameOf = ({ name }) => name
+    return {
+      route: (name) => ring.forward('fill', 'x', bytes(name)).then(text),
+      'exclusive route': (name) =>
+        ring.forward('exclusive', ownKeys[NAMES.indexOf(name)], bytes(name)).then(text),
+      'JSON route': (name) => ring.route('json').forward('x', name).then(nameOf),
+      'route with a codec': (name) => ring.route('codec', codec).forward('x', name),
+      topic: (name) => cluster.request(owner, 'fill', bytes(name)).then(text),
+      'JSON topic': (name) => cluster.topic('json').request(owner, name).then(nameOf),
+      'topic with a codec': (name) => cluster.topic('codec', codec).request(owner, name),
+      peers: (name) => ring.peers.request(clusters[1 - index].id, 'fill', bytes(name)).then(text),
+      key: (name) => ring.forward('key', key.fill(name), bytes('')).then(text),
+    }
+  }
+  const local = clusters.findIndex(({ id }) => id === owner)
+  const ways = { local: waysOf(local), remote: waysOf(1 - local) }
+  return { ways, started, reused, cluster: clusters[local], ring: rings[local] }
+}
+
+for (const [name, style] of Object.entries(STYLES)) {
+  for (const tracing of [undefined, TRACING]) {
+    t.test(`${name} handlers may reuse their responses${tracing ? ' while traced' : ''}`, (t) =>
+      simulate({ nodes: 2, seed: 11 }, async (world) => {
+        const { ways } = await setUp(world, style, tracing)
+        for (const [place, asks] of Object.entries(ways)) {
+          for (const [way, ask] of Object.entries(asks))
+            t.same(await Promise.all(NAMES.map(ask)), NAMES, `${place} ${way}`)
+        }
+      }),
+    )
+  }
+}
+
+t.test('a response is read before a handler of another kind starts', (t) =>
+  simulate({ nodes: 2, seed: 11 }, async (world) => {
+    const { ways, cluster } = await setUp(world, STYLES.async)
+    const send = (name) => cluster.send(cluster.id, 'fill', bytes(name)).then(() => name)
+    for (const [place, { route, topic }] of Object.entries(ways)) {
+      const asks = [route, topic, route, send, topic]
+      t.same(await Promise.all(NAMES.map((name, at) => asks[at](name))), NAMES, place)
+    }
+  }),
+)
+
+t.test('local requests, messages and runs start in the order of their calls', (t) =>
+  simulate({ nodes: 2, seed: 11 }, async (world) => {
+    const { ways, started, cluster, ring } = await setUp(world, STYLES.async)
+    const send = (name) => cluster.send(cluster.id, 'fill', bytes(name))
+    const run = (name) => ring.run('x', () => started.push(name))
+    const asks = [ways.local.route, ways.local.route, run, ways.local.topic, send]
+    await Promise.all(NAMES.map((name, at) => asks[at](name)))
+    t.same(started, NAMES)
+  }),
+)
+
+t.test('a local request that is cancelled before its handler starts is not handled', (t) =>
+  simulate({ nodes: 2, seed: 11 }, async (world) => {
+    const { ways, started, ring } = await setUp(world, STYLES.async)
+    const control = new AbortController()
+    const first = ways.local.route('ann')
+    const second = ring.forward('fill', 'x', bytes('bob'), { signal: control.signal })
+    control.abort()
+    await Promise.all([first, t.rejects(second, { code: 'ABORTED' })])
+    t.same(started, ['ann'])
+  }),
+)
+
+t.test('a caller may reuse the body of a request that has to be retried', (t) =>
+  simulate({ nodes: 2, seed: 11 }, async (world) => {
     const clusters = await world.joinAll()
-    const rings = clusters.map((cluster) => cluster.ring('jobs', { slots: 64 }))
+    const rings = clusters.map((cluster) => cluster.ring('jobs', { slots: 1 }))
     await Promise.all(rings.map((ring) => ring.settled()))
-    const routes = rings.map((ring) => ring.route<string, typeof value>('typed'))
-    const topics = clusters.map((cluster) => cluster.topic<string, typeof value>('typed'))
-    for (const typed of [...routes, ...topics]) typed.handle(set)
-    for (const cluster of clusters) cluster.handle('fill', fill)
-    for (const ring of rings) {
-      ring.handle('do', fill)
-      ring.peers.handle('fill', (body) => fill({ body }))
-      ring.handle('key', ({ key }) => world.sleep(1).then(() => key as Uint8Array))
-    }
-    const owner = rings[0].owner('x')!.member.id
-    for (const [i, { id }] of clusters.entries()) {
-      const key = Buffer.alloc(3)
-      const ways = {
-        forward: (name: string) => rings[i].forward('do', 'x', bytes(name)).then(text),
-        request: (name: string) => clusters[i].request(owner, 'fill', bytes(name)).then(text),
-        peers: (name: string) =>
-          rings[i].peers.request(clusters[1 - i].id, 'fill', bytes(name)).then(text),
-        route: (name: string) => routes[i].forward('x', name).then((answer) => answer.name),
-        topic: (name: string) => topics[i].request(owner, name).then((answer) => answer.name),
-        key: (name: string) => rings[i].forward('key', key.fill(name), bytes('')).then(text),
-      }
-      for (const [way, ask] of Object.entries(ways)) {
-        t.same(await Promise.all(names.map(ask)), names, `${way}, at ${id}`)
-      }
-    }
-  })
-})
+    const body = Buffer.alloc(3)
+    // The first attempts find no handler, and the later requests wait behind the first one.
+    const calls = rings.map((ring) =>
+      NAMES.map((name) => ring.forward('late', 'x', body.fill(name)).then(text)),
+    )
+    await world.sleep(200)
+    for (const ring of rings) ring.handle('late', (request) => request.body)
+    for (const responses of calls) t.same(await Promise.all(responses), NAMES)
+  }),
+)
