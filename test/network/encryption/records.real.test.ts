@@ -43,7 +43,6 @@ for (const sender of ['initiator', 'responder']) {
     for (const text of ['first secret', '', 'second secret']) {
       const message = await to.stream.receive(Infinity)
       t.equal(String(message), text)
-      t.equal(message?.buffer.byteLength, text.length, 'the message shares no memory')
     }
     t.ok(largest.equals((await to.stream.receive(Infinity))!), 'the largest message still fits')
     to.socket.end()

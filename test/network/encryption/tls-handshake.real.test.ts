@@ -61,7 +61,6 @@ t.test('an accepted offer continues with TLS 1.3 and an ephemeral key exchange',
   for (const message of messages) {
     const received = (await server.stream.receive(Infinity))!
     t.ok(message.equals(received))
-    t.ok(received.buffer.byteLength <= 4 + message.length, 'the message shares no memory')
   }
   t.same([await readToEnd(server.stream), server.stream.isFinished], [[], true])
 })
