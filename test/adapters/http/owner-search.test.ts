@@ -15,7 +15,7 @@ function afterLosses(owners: never[], isIsolated: boolean, timeoutMs = 5_000) {
     isIsolated: () => isIsolated,
     watchSurvival: () => () => network.survival,
   }
-  const ring = { name: 'r', peers, slotOf: () => 1 } as never
+  const ring = { name: 'r', peers, slotOf: () => 1, owner() {} } as never
   const search = new OwnerSearch({ ring, timeoutMs, isTimeoutSet: true }, 'k')
   for (const owner of owners) search.lost(owner)
   return { search, network }
