@@ -8,7 +8,7 @@ import { connect, createServer } from 'node:net'
  * Calls `onMessage` for each message that arrives on the socket. A message consists of a 4-byte
  * length followed by the body.
  */
-function readMessages(socket, onMessage) {
+export function readMessages(socket, onMessage) {
   let chunks = []
   let missing = 0
   socket.on('data', (chunk) => {
@@ -30,7 +30,7 @@ function readMessages(socket, onMessage) {
 /**
  * Returns a send function that combines the messages of one event loop iteration into one write.
  */
-function createBatchWriter(socket) {
+export function createBatchWriter(socket) {
   let waiting = []
   const write = () => {
     socket.write(waiting.length === 1 ? waiting[0] : Buffer.concat(waiting))
@@ -39,6 +39,28 @@ function createBatchWriter(socket) {
   return (message) => {
     if (waiting.push(message) === 1) setImmediate(write)
   }
+}
+
+/** Returns a client that sends its requests over a connected socket. */
+export function createSocketClient(socket) {
+  const write = createBatchWriter(socket)
+  const waiting = []
+  let first = 0
+  // Responses arrive in the same order as the requests.
+  readMessages(socket, (message) => {
+    const resolve = waiting[first]
+    waiting[first++] = undefined
+    if (first === waiting.length) first = waiting.length = 0
+    resolve(message.subarray(4))
+  })
+  const send = (body) => {
+    const message = Buffer.allocUnsafe(4 + body.length)
+    message.writeUInt32BE(body.length)
+    message.set(body, 4)
+    write(message)
+    return new Promise((resolve) => waiting.push(resolve))
+  }
+  return { send, close: () => socket.destroy() }
 }
 
 const loadGrpc = async () => {
@@ -65,24 +87,7 @@ const clients = {
   async socket(port) {
     const socket = connect({ port, host: '127.0.0.1', noDelay: true })
     await once(socket, 'connect')
-    const write = createBatchWriter(socket)
-    const waiting = []
-    let first = 0
-    // Responses arrive in the same order as the requests.
-    readMessages(socket, (message) => {
-      const resolve = waiting[first]
-      waiting[first++] = undefined
-      if (first === waiting.length) first = waiting.length = 0
-      resolve(message.subarray(4))
-    })
-    const send = (body) => {
-      const message = Buffer.allocUnsafe(4 + body.length)
-      message.writeUInt32BE(body.length)
-      message.set(body, 4)
-      write(message)
-      return new Promise((resolve) => waiting.push(resolve))
-    }
-    return { send, close: () => socket.destroy() }
+    return createSocketClient(socket)
   },
   async grpc(port) {
     const { grpc, service } = await loadGrpc()
