@@ -1,11 +1,12 @@
-// One workload tests all services. A client adds an id every 500 ms, and every acknowledged id must
-// exist exactly once. After the faults, every node must accept writes again.
+// The workload of the services that use service-kit.js. A client adds an id every 500 ms, and every
+// acknowledged id must exist exactly once. After the faults, every node must accept writes again.
 import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { simulate } from 'gyre/sim'
 import { playDatabase } from './database.js'
+import { runOrderWorkload } from './order-workload.js'
 
 const KEYS = ['ann', 'bob', 'cy', 'di']
 /** This time covers a TCP retransmission after the longest possible partition. */
@@ -17,10 +18,13 @@ const MAX_RECOVERY_MS = 90_000
  */
 export async function failureOf(service, { hasBug, ...options }) {
   const file = new URL(`${service}.js`, import.meta.url)
-  const contract = /^\/\/ Contract: (.*)/m.exec(readFileSync(file, 'utf8'))?.[1] ?? ''
+  const source = readFileSync(file, 'utf8')
+  const contract = /^\/\/ Contract: (.*)/m.exec(source)?.[1] ?? ''
+  const check = /^\/\/ Check: (.*)/m.exec(source)?.[1]
+  const test = (world) => (check ? runOrderWorkload(world, check) : runWorkload(world, contract))
   const env = { BUG: hasBug ? '1' : '', DATA: mkdtempSync(join(tmpdir(), 'gyre-bugs-')) }
   const program = (node) => node.exec(file, { env })
-  return simulate({ nodes: 3, program, ...options }, (world) => runWorkload(world, contract))
+  return simulate({ nodes: 3, program, ...options }, test)
     .catch((error) => error)
     .finally(() => rmSync(env.DATA, { recursive: true }))
 }
