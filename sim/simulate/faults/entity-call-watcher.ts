@@ -1,11 +1,13 @@
 import type { CallWatcher } from '../../../lib/base/call-watchers.js'
 import type { UserProcess } from '../processes/user-process.js'
+import type { WriteKinds } from './write-kinds.js'
 
 /** Reports each successful entity call of a process as a write, so that a fault can begin at its return. */
-export function entityCallWatcher(instance: UserProcess): CallWatcher {
+export function entityCallWatcher(instance: UserProcess, kinds: WriteKinds): CallWatcher {
   return async (content, result) => {
     // The types that gyre opens for itself have this prefix.
     if (content.startsWith('gyre:')) return result
+    kinds.noteCall(instance.index)
     const value = await result
     let isHeld = false
     const hold = (): void => void (isHeld = true)
