@@ -113,6 +113,55 @@ t.test('glitches omit what is excluded or impossible', async (t) => {
   )
 })
 
+const aimedOf = (swarm, options) =>
+  faultsOf(swarm, options).filter(({ trigger }) => trigger?.on === 'work')
+const durationOf = ({ forMs, with: given }) => forMs ?? given.down
+
+t.test(
+  'aimed faults respect the exclusions, a given count and the end of the faults',
+  async (t) => {
+    t.equal(kindsOf(aimedOf({})), 'isolate kill late stall')
+    t.equal(kindsOf(aimedOf({ without: ['kill', 'late-write'] })), 'isolate stall')
+    t.equal(kindsOf(aimedOf({ without: ['partition', 'pause'] })), 'kill late')
+    t.equal(kindsOf(aimedOf({}, { nodes: 1 })), 'kill late stall')
+    t.same(aimedOf({ faults: 10 }), [])
+    for (const durationMs of [3_000, 20_000, 60_000, 180_000]) {
+      const endOf = (fault) => fault.atMs + fault.trigger.withinMs + durationOf(fault)
+      t.ok(Math.max(...aimedOf({}, { durationMs }).map(endOf)) < durationMs)
+    }
+  },
+)
+
+t.test('an aimed fault outlasts hangMs, unless the test limits faults or outages', async (t) => {
+  const longest = (swarm) => Math.max(...aimedOf(swarm).map(durationOf))
+  t.ok(longest({}) > 30_000)
+  t.ok(longest({ forMs: 20_000 }) <= 20_500)
+  t.ok(longest({ forMs: 100 }) <= 600)
+  t.ok(longest({ without: ['outage'] }) <= 20_500)
+})
+
+t.test('without outages, no exit overlaps an aimed pause or partition', async (t) => {
+  const options = { nodes: 3, program() {}, swarm: { mix: 'service', without: ['outage'] } }
+  const pairs = SEEDS.flatMap((seed) => {
+    const absences = simulationFaults(options, seed).filter(
+      ({ kind, trigger }) => /kill|crash/.test(kind) || (trigger?.on === 'work' && kind !== 'late'),
+    )
+    return absences.slice(1).map((next, i) => [absences[i], next])
+  })
+  t.match(kindsOf(pairs.flat()), /isolate kill stall/)
+  t.ok(
+    pairs.every(
+      ([one, next]) => one.atMs + (one.trigger?.withinMs ?? 0) + durationOf(one) < next.atMs,
+    ),
+  )
+})
+
+t.test('some seeds keep every process, so that no restart hides a stale cache', async (t) => {
+  const options = { nodes: 3, program() {}, swarm: { mix: 'service' } }
+  const plans = SEEDS.map((seed) => kindsOf(simulationFaults(options, seed)))
+  t.ok(plans.some((kinds) => !/kill|crash|deploy|stall|isolate|partition/.test(kinds)))
+})
+
 t.test('the mix follows the given number, window and duration', async (t) => {
   const faults = faultsOf({ faults: 2, fromMs: 20_000, untilMs: 21_000, forMs: 100 })
   t.equal(faults.length, 2 * SEEDS.length)
