@@ -31,7 +31,7 @@ export function idsAtOfEndedTask(entity: Entity): number {
 
 /** Declares that the task which this turn has started repeats the work of an earlier task. */
 export function continueIds(entity: Entity, name: string, idsAt: number | undefined): void {
-  if (idsAt !== undefined) turnOf(entity).part(TurnTasks).continueIds(name, idsAt)
+  if (idsAt !== undefined) turnOf(entity).part(TurnTasks).amend(name, { idsAt })
 }
 
 class FailedTasks implements TurnPart {
