@@ -122,6 +122,16 @@ export class PageStore {
   }
 
   /**
+   * Returns the oldest entry of a log, which may also be in its tail.
+   * @throws MissingPageError
+   */
+  async readFirst(key: string, log: StoredLog): Promise<string> {
+    const { start, tail, tailStart } = log
+    if (start >= tailStart) return tail[start - tailStart]
+    return (await this.read(key, log, start, start + 1))[0]
+  }
+
+  /**
    * Stores a page, unless an earlier attempt has stored it. A row with other content stems from commits
    * that the store has lost, for example in a failover. It is replaced if `isCurrent` then confirms the
    * record from which this page was derived. Resolves with the etag of the page's row.

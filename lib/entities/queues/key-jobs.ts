@@ -8,7 +8,7 @@ import { shortenEntry } from '../operations/log-ends.js'
 import { type EntityRecord, emptyRecord } from '../records/entity-record.js'
 import { parseRecord } from '../records/record-parser.js'
 import { FAILED_LOG, failuresIn } from '../records/stored-failures.js'
-import { JOB_TASK, WAITING_LOG } from '../records/stored-jobs.js'
+import { JOB_TASK, type JobCodec, WAITING_LOG } from '../records/stored-jobs.js'
 import { type StoredLog, endOf } from '../records/stored-logs.js'
 import { runnerOf, tasksNamed } from '../records/stored-tasks.js'
 import type { EntityRow } from '../stores/entity-store.js'
@@ -72,10 +72,15 @@ export async function readJobs(
       return { total, jobs: [], error: errorMessage(error) }
     }
   }
-  const [waiting, setAside] = await Promise.all([
-    readPage(record.logs?.[WAITING_LOG], waitingFrom),
+  const log = record.logs?.[WAITING_LOG]
+  const isInLog =
+    log !== undefined && tasksNamed(record.tasks, JOB_TASK)[0]?.bytesInLog !== undefined
+  const [waiting, setAside, data] = await Promise.all([
+    readPage(isInLog ? { ...log, start: log.start + 1 } : log, waitingFrom),
     readPage(record.logs?.[FAILED_LOG], setAsideFrom, failuresIn(codec, record)),
+    isInLog && readLargeJob(ring, host, key, log),
   ])
+  if (current && data) current = { ...current, data }
   const obstacles = host.failures
     .list(key)
     .flatMap(({ kind, message }) => (['run', 'kept', 'call'].includes(kind) ? [] : message))
@@ -101,6 +106,18 @@ function currentJobOf(host: EntityHost, key: string, record: EntityRecord): Curr
     retryAt,
     hasEnded: outcome !== undefined,
   }
+}
+
+/** Returns the start of a current job that is in the log, or undefined if its page does not load. */
+function readLargeJob(
+  ring: ClusterRing,
+  { pages, definition }: EntityHost,
+  key: string,
+  log: StoredLog,
+): Promise<CurrentJob['data'] | undefined> {
+  return limitStoreTime(ring, pages.readFirst(key, log), PAGES_TIMEOUT_MS)
+    .then((entry) => shortenEntry((definition.codec as JobCodec).jobOf(entry).job))
+    .catch(() => undefined)
 }
 
 /** Returns the first of the encoded entries from `start` to `end - 1`. */

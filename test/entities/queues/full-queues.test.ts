@@ -82,8 +82,11 @@ t.test('jobs can make their calls in a memory store that their backlog has fille
     const [usage] = await members.open('usage', Usage, { store: memoryStore() })
     const [jobs] = await openQueue(members, handler, { store: memoryStore() })
     await jobs.tasks.pause()
-    for (const bytes of [20_000, 2_000, 200])
+    for (const bytes of [20_000, 2_000, 200, 200]) {
       while (!(await errorOf(jobs.get(`${accepted % 4}`).add('x'.repeat(bytes))))) accepted++
+      // A page takes room twice until its record has dropped the entries.
+      await world.sleep(100)
+    }
     t.match(await errorOf(usage.get('client').note()), { code: 'BUSY' })
     await jobs.tasks.resume()
     await world.sleep(20_000)
