@@ -65,6 +65,22 @@ t.test('the jobs of a queue can at most double its limit', (t) =>
   }),
 )
 
+t.test('a job that fans out beyond twice the limit does not block its own key', (t) =>
+  withMembers(1, async (members, world) => {
+    const done = []
+    async function handler(job, { key, id }) {
+      if (typeof job === 'number') return key === 'other' ? sleep(60_000) : done.push(job)
+      const target = job === 'own' ? key : 'other'
+      for (const n of range(10)) await jobs.get(target, { callId: `${id} ${n}` }).add(n)
+    }
+    const [jobs] = await openQueue(members, handler, { maxJobs: 3 })
+    await Promise.all([jobs.get('a').add('own'), jobs.get('b').add('foreign')])
+    await world.sleep(10_000)
+    t.same(done, range(10))
+    t.match(await jobs.get('other').status(), { jobs: 6 })
+  }),
+)
+
 t.test('jobs can make their calls in a memory store that their backlog has filled', (t) =>
   simulate({ nodes: 2, seed: 1 }, async (world) => {
     const members = new Members(world, await world.joinAll({ maxMemoryBytes: 1_000_000 }))
