@@ -3,7 +3,7 @@ import { Entity, memoryStore } from '../../../lib/entities/index.js'
 import { GyreError } from '../../../lib/index.js'
 import { simulate } from '../../../sim/index.js'
 import { Members, errorOf, sleep, withMembers } from '../members.js'
-import { openQueue, range } from './queues.js'
+import { openQueue, queueOn, range } from './queues.js'
 
 t.test('an id remembers a nested BUSY to which its method has reacted with a further call', (t) =>
   withMembers(1, async (members, world) => {
@@ -125,6 +125,31 @@ t.test('the arguments of running jobs take about a tenth of the heap', (t) =>
     await jobs.tasks.resume()
     await world.sleep(6_000)
     t.same([most, done], [7, 30])
+  }),
+)
+
+t.test('the jobs of other owners take about a tenth of the heap of their runner', (t) =>
+  withMembers(3, async (members, world) => {
+    let [running, most, done] = [0, 0, 0]
+    async function handler(isCounted: boolean) {
+      most = Math.max(most, (running += Number(isCounted)))
+      await sleep(1_000)
+      running -= Number(isCounted)
+      done++
+    }
+    const all = [1, 1, 100].map((maxTasks, at) =>
+      queueOn(members, at, () => handler(at === 2), { maxTasks }),
+    )
+    await Promise.all(all.map(({ ring }) => ring.settled()))
+    members.clusters[2].memory.measured(20_000_000, 0)
+    await all[0].tasks.pause()
+    const keys = range(99)
+      .map(String)
+      .filter((key) => !all[2].ring.owns(key))
+    for (const key of keys.slice(0, 20)) await all[0].get(key).add('x'.repeat(300_000))
+    await all[0].tasks.resume()
+    await world.sleep(8_000)
+    t.same([most, done], [7, 20])
   }),
 )
 

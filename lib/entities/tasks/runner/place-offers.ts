@@ -46,7 +46,14 @@ interface Demand {
   readonly endsAt: number
 }
 
+/** Limits the memory of the arguments of the running tasks. */
+export interface RunBudget {
+  countRunning(name: string, bytes: number): void
+  isBlocked(name: string): boolean
+}
+
 interface PlaceOffersDeps {
+  readonly budget: RunBudget
   readonly host: WorkHost
   readonly peers: RingPeers
   readonly pool: Pool
@@ -214,10 +221,10 @@ export class PlaceOffers {
   }
 
   private offer(demand: Demand, place: Place): void {
-    const { host, hosts, health, cluster } = this.deps
+    const { host, hosts, health, cluster, budget } = this.deps
     const { name, link } = demand
     demand.places.delete(place)
-    if (hosts.takesTasks && health.healthStateOf(name) !== 'paused') {
+    if (hosts.takesTasks && health.healthStateOf(name) !== 'paused' && !budget.isBlocked(name)) {
       // The claim can wait behind a turn for `timeoutMs`.
       const endsAt = host.now() + host.definition.timeoutMs + RENEWAL_MS
       const lateAt = host.now() + HOLD_MS + (this.slowest.get(link)?.ms ?? 0)

@@ -19,6 +19,7 @@ function messagesAfterPause(stateAtReview: string): string[] {
   const [pool, sent] = [new Pool(1), [] as string[]]
   let healthState = 'healthy'
   const offers = new PlaceOffers({
+    budget: { isBlocked: () => false },
     pool,
     host: {
       now: () => 0,
