@@ -44,3 +44,19 @@ t.test(
     await checkHiddenClasses(t, server.url)
   },
 )
+
+t.test('the optimised code of calls and jobs outlasts a shrinking of the heap', async (t) => {
+  const tiers = [
+    '--no-concurrent-recompilation',
+    '--no-maglev',
+    '--invocation-count-for-turbofan=300',
+  ]
+  const flags = ['--expose-gc', '--trace-opt', '--trace-deopt', ...tiers]
+  const program = 'test/entities/paused-work-program.js'
+  const options = { timeout: 180_000, maxBuffer: 100_000_000 }
+  const { stdout } = await promisify(execFile)(process.execPath, [...flags, program], options)
+  const count = (pattern: RegExp): number => stdout.match(pattern)?.length ?? 0
+  const [optimised, discarded] = [count(/completed compiling/g), count(/weak objects cleared/g)]
+  // V8 discards about a twelfth of the code, and a fifth without the unused instances.
+  t.ok(discarded > 0 && discarded < optimised / 7, `${discarded} of ${optimised} functions`)
+})
