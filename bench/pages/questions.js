@@ -44,10 +44,10 @@ Loopback hides round trips, of which an entity write needs at most two and redlo
     benchmark: 'safety',
     part: 'jobs',
     note: `The queue has a backlog on 100 keys, and keeps the order of each key, whereas BullMQ and tasks keep no order. The first two rows have equal encryption, copies and acknowledgements.
-On Redis, gyre uses the same single, unencrypted server as BullMQ with its defaults, and needs more CPU time. The CPU time includes the Redis servers and the deletion of the job.
-A task that destroys its entity leaves a [receipt](entity-records.md#receipts) for ten minutes.
+On Redis, gyre uses the same single, unencrypted server as BullMQ with its defaults. The CPU time includes the Redis servers and the deletion of the job.
+A task that destroys its entity, and a job with a new key, leave a [receipt](entity-records.md#receipts) for ten minutes, whose deletion counts too.
 
-Each system is idle for about ten seconds before each of its rounds, so the figures describe bursts. With shorter pauses, a queue's job costs about a third less.`,
+Each system is idle for about ten seconds before each of its rounds, so the figures describe bursts.`,
   },
   {
     heading: 'What does a job cost on PostgreSQL?',

@@ -13,11 +13,13 @@ const LABELS = {
   memory: 'Queue, memory store with `keys`',
   ...labelsOf('BullMQ'),
   redis: 'Queue, Redis',
+  memoryTrickle: 'Queue, memory store with `keys`, a new key for each job',
+  redisTrickle: 'Queue, Redis, a new key for each job',
   memoryTasks: 'Tasks, memory store with `keys`',
   redisTasks: 'Tasks, Redis',
 }
 
-/** Lets gyre delete the rows of the finished tasks, and returns what each job has cost and occupied. */
+/** Lets gyre delete the rows of the finished jobs, and returns what each job has cost and occupied. */
 async function measureDeletion(fleet, serverCpuSeconds) {
   const cpuSeconds = async () => (await fleet.total('cpuSeconds')) + (await serverCpuSeconds())
   const [jobs, heapBytes] = [await fleet.total('completed'), await fleet.total('heapBytes')]
@@ -40,8 +42,19 @@ export async function measureJobs(peers, { rounds, scale }) {
     { serverCpuSeconds: () => 0 },
     { port: connection.port, serverCpuSeconds },
   ]
-  const tasks = { memoryTasks: memory, redisTasks: redis }
-  const all = { memory: { ...memory, keys: KEYS }, redis: { ...redis, keys: KEYS }, ...tasks }
+  const trickle = { keys: 'new', isTrickle: true }
+  // Each job of these systems leaves a row for its receipt, which a later commit deletes.
+  const withReceipts = {
+    memoryTrickle: { ...memory, ...trickle },
+    redisTrickle: { ...redis, ...trickle },
+    memoryTasks: memory,
+    redisTasks: redis,
+  }
+  const all = {
+    memory: { ...memory, keys: KEYS },
+    redis: { ...redis, keys: KEYS },
+    ...withReceipts,
+  }
   for (const [name, peer] of Object.entries(peers)) all[name] = { ...peer, bullmq: {} }
   const setUps = Object.fromEntries(Object.keys(LABELS).map((name) => [name, all[name]]))
   const systems = Object.fromEntries(Object.keys(setUps).map((name) => [name, { cpuMicros: [] }]))
@@ -55,15 +68,14 @@ export async function measureJobs(peers, { rounds, scale }) {
       }
     }
     await firstMinute
-    const addDeletion = async ([name, setUp]) => {
-      Object.assign(systems[name], await measureDeletion(fleets[name], setUp.serverCpuSeconds))
-    }
-    await Promise.all(Object.entries(tasks).map(addDeletion))
+    // Two of these systems share a Redis server, whose CPU time counts.
+    for (const [name, { serverCpuSeconds: ofServer }] of Object.entries(withReceipts))
+      Object.assign(systems[name], await measureDeletion(fleets[name], ofServer))
   })
   return { version, systems }
 }
 
-/** Returns the CPU time per job in each round. A queue and BullMQ delete a job within the round. */
+/** Returns the CPU time per job in each round. A backlog and BullMQ delete a job within the round. */
 function withDeletion({ cpuMicros, deletionMicros = 0 }) {
   return cpuMicros.map((micros) => micros + deletionMicros)
 }
@@ -72,13 +84,14 @@ export function describeJobs({ version, systems }) {
   const costs = Object.fromEntries(
     Object.entries(systems).map(([name, system]) => [name, withDeletion(system)]),
   )
-  const rows = Object.entries(LABELS).map(([name, label]) => [
+  const measured = Object.entries(LABELS).filter(([name]) => name in systems)
+  const rows = measured.map(([name, label]) => [
     label,
     formatQuartiles(costs[name]),
     formatRatioQuartiles(costs.memory, costs[name]),
     // Only BullMQ without a replica is as safe as a queue on one Redis server.
     ['plain', 'pipelined'].includes(name) ? formatRatioQuartiles(costs.redis, costs[name]) : '–',
-    formatNumber(name === 'memoryTasks' ? systems[name].keptBytes : undefined),
+    formatNumber(name.startsWith('memory') ? systems[name].keptBytes : undefined),
   ])
   return table(`CPU time per empty job beside BullMQ ${version}, as medians with quartiles`, [
     [

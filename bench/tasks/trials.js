@@ -7,13 +7,13 @@ import { arrivalTimes } from './skewed-load.js'
 /** Every system records that a job has finished only after its handler has returned. */
 const RECORDING_MS = 100
 
-/** Submits a backlog of `count` empty jobs from each process, and then lets the jobs finish. */
-export async function runEmptyJobs(fleet, { round, count, serverCpuSeconds = () => 0 }) {
+/** Submits `count` empty jobs from each process. Unless they are a trickle, they wait until all are submitted. */
+export async function runEmptyJobs(fleet, { round, count, isTrickle, serverCpuSeconds = () => 0 }) {
   const cpuSeconds = async () => (await fleet.total('cpuSeconds')) + (await serverCpuSeconds())
   const jobs = WORKERS * count
   const goal = (await fleet.total('completed')) + jobs
   const [cpuBefore, startMs] = [await cpuSeconds(), now()]
-  await fleet.callAll('hold')
+  if (!isTrickle) await fleet.callAll('hold')
   await fleet.callAll('submitEmpty', { round, count })
   await fleet.callAll('release')
   while ((await fleet.total('completed')) < goal) {

@@ -34,7 +34,7 @@ const CALLBACK_FAULTS = {
   crash: () => process.kill(process.pid, 'SIGKILL'),
 }
 
-/** With `keys`, the jobs go to a queue with that many keys. Otherwise, each job is an entity with a task. */
+/** With `keys`, the jobs go to a queue with that many keys, or with 'new' keys. Otherwise, each job is an entity with a task. */
 async function openGyre({ name, port, concurrency, seeds, timeoutMs, keys }) {
   // gyre deletes a finished job when its receipt expires, so `ageJobs` must advance gyre's clock.
   const readClock = Date.now
@@ -76,9 +76,10 @@ async function openGyre({ name, port, concurrency, seeds, timeoutMs, keys }) {
   const handle = async (job) => (await work(job), completed++)
   const jobs = keys ? queue(cluster, name, handle, options) : entities(cluster, name, Job, options)
   let added = 0
+  const keyOf = ({ id }) => (keys === 'new' ? id : `k${added++ % keys}`)
   return {
     endpoint: cluster.self.endpoint,
-    submit: (job) => (keys ? jobs.get(`k${added++ % keys}`).add(job) : jobs.get(job.id).start(job)),
+    submit: (job) => (keys ? jobs.get(keyOf(job)).add(job) : jobs.get(job.id).start(job)),
     endsOf: (id) => jobs.get(id).ends(),
     owns: (id) => jobs.ring.owns(id),
     close: () => cluster.leave(),
