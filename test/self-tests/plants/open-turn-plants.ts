@@ -14,6 +14,12 @@ export const OPEN_TURN_PLANTS: readonly Plant[] = [
     name: 'holds-no-turns',
     says: 'other turns do not wait for the repetition of an interrupted turn',
     finds: ['entities-orders'],
-    plant: () => replace(EntityLane, 'holdsBack', () => () => false),
+    plant: () => {
+      return replace(EntityLane, 'holdBack', () => {
+        return function (job, record) {
+          this['runTurn'](job, record, this['host'].now())
+        }
+      })
+    },
   },
 ]
