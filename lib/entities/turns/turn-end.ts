@@ -7,7 +7,7 @@ export type TurnEnd =
   /** The result is encoded. */
   | { readonly kind: 'returned'; readonly result: string }
   /** The method has thrown, could not be started, or has left an error unhandled. */
-  | { readonly kind: 'threw'; readonly failure: Failure }
+  | { readonly kind: 'threw'; readonly failure: Failure; readonly isStray?: true }
   /** The method has not repeated a nested change of an earlier attempt, and may have made another one instead. */
   | { readonly kind: 'omitted'; readonly failure: Failure; readonly hasOtherChange: boolean }
   /** A nested call would have repeated a change. The method cannot handle that error. */
@@ -32,5 +32,7 @@ const PRECEDENCE: Readonly<Record<TurnEnd['kind'], number>> = {
 
 /** Returns the end that decides the outcome. Of two equal kinds, the earlier end does. */
 export function decisiveEnd(earlier: TurnEnd | undefined, later: TurnEnd): TurnEnd {
+  // A stray error replaces even an error that the method has thrown.
+  if (later.kind === 'threw' && later.isStray && earlier?.kind !== 'noRoom') return later
   return earlier && PRECEDENCE[earlier.kind] >= PRECEDENCE[later.kind] ? earlier : later
 }
