@@ -28,6 +28,7 @@ t.test('invalid options are rejected', (t) =>
 t.test('a change is saved within a second, and an unchanged object writes nothing', (t) =>
   withBoxes(1, {}, async (boxes, world) => {
     await boxes.save('a', 1)
+    await world.sleep(3_000)
     await boxes.set('a', { text: 'two' })
     await world.sleep(1_100)
     const { writes } = boxes
