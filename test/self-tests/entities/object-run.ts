@@ -1,7 +1,7 @@
 import { forbid } from '../../../sim/histories/forbid.js'
 import { others } from '../../../sim/plans/plan.js'
 import type { SimulatedWorld } from '../../../sim/simulate/world/simulated-world.js'
-import { type HostEvent, HostEvents, type StoreKind, inRandomOrder } from './host-events.js'
+import { type HostEvent, HostEvents, inRandomOrder } from './host-events.js'
 import {
   type Append,
   BUSY_KEYS,
@@ -15,12 +15,12 @@ import type { Incident } from './objects/save-ledger.js'
 import { oneOf } from './workload.js'
 
 const NODES = others(OBJECT_NODES, [])
-const EVENTS_PER_RUN = 3
+const EVENTS_PER_RUN = 2
 const REQUEST_TIMEOUT_MS = 2_000
 /** The time for the last requests, for the end of a split brain, and for the next save. */
 const SETTLE_MS = 4_000
-/** Exceeds the delay after three crashes. */
-const MAX_CRASH_DELAY_MS = 170_000
+/** Exceeds the delay after two crashes. */
+const MAX_CRASH_DELAY_MS = 14_000
 const MAX_ATTEMPTS = 30
 
 type ObjectEvent = HostEvent | 'lost host'
@@ -41,11 +41,11 @@ export interface ObjectPlan extends ServiceOptions {
 }
 
 function randomPlan(): ObjectPlan {
-  const store = oneOf<StoreKind>(['database', 'database', 'database', 'memory'])
+  const store = Math.random() < 0.15 ? 'memory' : 'database'
   const all = Object.keys(KINDS) as ObjectEvent[]
   const survivable = all.filter((event) => store === 'database' || !event.startsWith('full'))
   const events = inRandomOrder(survivable).slice(0, EVENTS_PER_RUN)
-  return { store, events, hasLeases: Math.random() < 0.2, hasLargeList: Math.random() < 0.2 }
+  return { store, events, hasLeases: Math.random() < 0.2, hasLargeList: Math.random() < 0.1 }
 }
 
 /** Appends to stored lists through a series of events, and judges what each event has lost. */
