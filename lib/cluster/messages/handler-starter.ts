@@ -14,15 +14,19 @@ export class HandlerStarter {
 
   /** Call it after subscribing to the promise of a handler. */
   pause(): void {
-    if (this.isFree) this.defer()
+    if (!this.isFree) return
+    this.waiting++
+    this.last = this.last.then(this.resume)
   }
 
+  private readonly resume = (): void => void this.waiting--
+
   /** Calls `start` in the current async context, after the earlier starts. `start` must not throw. */
-  defer(start?: () => void): void {
+  defer(start: () => void): void {
     this.waiting++
     this.last = this.last.then(() => {
-      this.waiting--
-      return start?.()
+      this.resume()
+      return start()
     })
   }
 
