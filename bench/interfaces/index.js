@@ -79,7 +79,7 @@ function describe(title, field, { current, earlier, peers }) {
     const ratios = [earlier[name], ...Object.values(peers)].map((other) =>
       other && other !== own ? formatRatioQuartiles(values, valuesOf(other, field)) : '–',
     )
-    return [name, formatNumber(median(values), 1), ...ratios]
+    return [name, formatNumber(median(values), 1)].concat(ratios)
   })
   const others = ['other build', ...Object.keys(peers)].map((name) => `÷ ${name}`)
   return table(title, [['Interface', 'µs', ...others], ...rows])
