@@ -32,9 +32,9 @@ export const INTENDED_DIFFERENCES = [
   },
   {
     figures: /^bytes sent$/,
-    reason: 'A request is retried throughout its wait for a silent owner.',
+    reason: 'A request is retried, at growing intervals, during its wait for a silent owner.',
     appliesTo: waitsForSilentOwner,
-    increase: (_program, previous) => 7.5 * previous,
+    increase: (_program, previous) => 2 * previous,
   },
 ]
 
