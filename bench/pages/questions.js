@@ -116,7 +116,7 @@ but its logic must run inside Redis. The Redis server has no encryption, persist
   {
     heading: 'Which bugs do random faults find?',
     benchmark: 'service-bugs',
-    note: `The table compares \`swarm: {}\`, the [service mix](../docs/guides/simulator.md#test-against-random-faults), and that mix with glitches, over 30 seeds for each bug. A dagger marks the bugs on which
-the service mix was tuned. The bugs are planted in small services, so the results do not predict how many real bugs a sweep finds. The machine was busy, so the CPU times are approximate.`,
+    note: `Each seed runs the [service mix](../docs/guides/simulator.md#test-against-random-faults) with glitches. A dagger marks the bugs on which
+the mix was tuned. The bugs are planted in small services, so the results do not predict how many real bugs a sweep finds. The machine was busy, so the CPU times are approximate.`,
   },
 ]

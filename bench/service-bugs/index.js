@@ -1,17 +1,21 @@
-// Measures how quickly each mix of random faults exposes the bug that is planted in a small service.
-// service-kit.js explains how to add a service. `--set services=NAME,NAME` selects services.
+// Measures the share of seeds with which random faults expose the bug that is planted in a small service.
+// service-kit.js and order-kit.js explain how to add a service. `--set services=NAME,NAME` selects services,
+// and `--set mix=NAME` selects another of the `MIXES`. With `--set corrected=failed`, the corrected service runs
+// only the seeds that have failed with the bug.
 import { readdirSync } from 'node:fs'
 import { basename } from 'node:path'
 import { cpuSeconds, formatNumber, table } from '../report.js'
 import { failureOf } from './workload.js'
 
-/** The service mix was tuned on the services in the first folder. */
-const FOLDERS = ['tuning', 'unseen']
+/** The faults were not tuned on the services in the folders whose names end with `unseen`. */
+const FOLDERS = ['tuning', 'unseen', 'repeated-work', 'stale-writes', 'stale-writes-unseen']
 const MIXES = {
   protocol: {},
   service: { mix: 'service' },
   glitches: { mix: 'service', glitches: true },
 }
+/** A seed determines the faults, so each service gets its own seeds. */
+const SEEDS_PER_SERVICE = 30
 
 const SERVICES = FOLDERS.flatMap((folder) =>
   readdirSync(new URL(folder, import.meta.url))
@@ -20,7 +24,14 @@ const SERVICES = FOLDERS.flatMap((folder) =>
 )
 
 /** The mixes were tuned on seeds below `from`. */
-export async function benchServiceBugs({ services, from = 1_001, seeds = 30 } = {}) {
+export async function benchServiceBugs(settings = {}) {
+  const {
+    services,
+    mix = 'glitches',
+    from = 1_001,
+    seeds = SEEDS_PER_SERVICE,
+    corrected = 'all',
+  } = settings
   const rows = []
   for (const [at, { name, folder }] of SERVICES.entries()) {
     if (services !== undefined && !services.split(',').includes(name)) continue
@@ -28,60 +39,49 @@ export async function benchServiceBugs({ services, from = 1_001, seeds = 30 } = 
     // This run also compiles the service, which the CPU times therefore omit.
     const cause = await failureOf(service, { hasBug: true })
     if (cause) throw new Error(`${service} fails without any fault`, { cause })
-    const results = Object.keys(MIXES).map((mix) => [mix, { seconds: 0, found: [], alarms: [] }])
-    // A seed determines the faults, so each service gets its own seeds. The mixes take turns, so that
-    // the compiler's warm-up and the machine's load affect all of them alike.
-    for (let run = 0; run < seeds; run++) {
-      for (const [mix, result] of results)
-        await runSeed(service, mix, from + at * seeds + run, result)
-    }
-    rows.push({ name, isTuned: folder === FOLDERS[0], seeds, ...Object.fromEntries(results) })
+    const isTuned = !folder.endsWith('unseen')
+    const row = { name, isTuned, seeds, seconds: 0, found: [], correctedSeeds: 0, alarms: [] }
+    for (let run = 0; run < seeds; run++)
+      await runSeed(
+        service,
+        { seed: from + at * SEEDS_PER_SERVICE + run, swarm: MIXES[mix] },
+        corrected,
+        row,
+      )
+    rows.push(row)
   }
   return rows
 }
 
 /** A seed finds the bug if it fails with the bug and passes without it. */
-async function runSeed(service, mix, seed, result) {
-  const options = { seed, swarm: MIXES[mix] }
+async function runSeed(service, options, corrected, row) {
+  const { seed } = options
   const started = cpuSeconds()
   const error = await failureOf(service, { ...options, hasBug: true })
-  result.seconds += cpuSeconds() - started
-  // With glitches, the corrected service runs every seed.
-  if (error === undefined && mix !== 'glitches') return
+  row.seconds += cpuSeconds() - started
+  if (error === undefined && corrected === 'failed') return
+  row.correctedSeeds++
   const alarm = await failureOf(service, options)
-  if (alarm) result.alarms.push({ seed, failure: alarm.message.split('\n')[0] })
-  else if (error) result.found.push(seed)
+  if (alarm) row.alarms.push({ seed, failure: alarm.message.split('\n')[0] })
+  else if (error) row.found.push(seed)
 }
 
-const secondsPerFailure = ({ seconds, found }) => seconds / found.length
-
-function cellOf(result) {
-  const { length } = result.found
-  return length === 0 ? 'none' : `${formatNumber(secondsPerFailure(result), 1)} (${length})`
-}
-
-function geometricMean(values) {
-  const sum = values.reduce((total, value) => total + Math.log(value), 0)
-  return values.length === 0 ? '' : formatNumber(Math.exp(sum / values.length), 2)
+function lineOf(title, rows) {
+  const total = (read) => rows.reduce((sum, row) => sum + read(row), 0)
+  const [found, seeds] = [total((row) => row.found.length), total((row) => row.seeds)]
+  return [
+    title,
+    `${found} of ${seeds} (${Math.round((100 * found) / seeds)}%)`,
+    formatNumber(total((row) => row.seconds) / seeds, 1),
+    `${total((row) => row.alarms.length)} of ${total((row) => row.correctedSeeds)}`,
+  ]
 }
 
 export function describeServiceBugs(rows) {
-  const mixes = Object.keys(MIXES)
-  const foundBy = (mix) => rows.filter((row) => row[mix].found.length > 0)
-  const ratiosOf = (mix) =>
-    foundBy(mix)
-      .filter(({ service }) => service.found.length > 0)
-      .map((row) => secondsPerFailure(row[mix]) / secondsPerFailure(row.service))
-  return table('CPU seconds per failure (failed seeds)', [
-    ['Service', 'Default mix', 'Service mix', 'With glitches', 'Corrected, with glitches'],
-    ...rows.map((row) =>
-      [
-        row.isTuned ? `${row.name} †` : row.name,
-        mixes.map((mix) => cellOf(row[mix])),
-        `${row.glitches.alarms.length} of ${row.seeds} fail`,
-      ].flat(),
-    ),
-    ['Bugs found', ...mixes.map((mix) => `${foundBy(mix).length} of ${rows.length}`), ''],
-    ['Relative to the service mix', ...mixes.map((mix) => geometricMean(ratiosOf(mix))), ''],
+  const groups = Map.groupBy(rows, ({ isTuned }) => (isTuned ? 'All tuned' : 'All untuned'))
+  return table('Seeds that find a planted bug', [
+    ['Service', 'Seeds that find the bug', 'CPU seconds per seed', 'Failures after the correction'],
+    ...rows.map((row) => lineOf(row.isTuned ? `${row.name} †` : row.name, [row])),
+    ...groups.entries().map(([title, group]) => lineOf(title, group)),
   ])
 }
