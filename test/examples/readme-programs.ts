@@ -7,14 +7,16 @@ import type { Test } from 'tap'
 import { freePort } from '../support/free-port.js'
 import { until } from '../support/until.js'
 
-/** Extracts the programs from README.md into a project's folder, and replaces their port numbers. */
+/** Extracts the programs from README.md into a project's folder, and replaces their ports and seeds. */
 function writePrograms(folder: string, ports: Readonly<Record<string, number>>): void {
   const text = readFileSync('README.md', 'utf8')
   const programs = /[Ss]ave\sthis\sas\s`([\w.]+\.mjs)`[^]*?```js\n([^]*?)```/g
   for (const [, name, code] of text.matchAll(programs)) {
     writeFileSync(
       join(folder, name),
-      code.replaceAll(/\b7\d0\d\b/g, (port) => `${ports[port]}`),
+      code
+        .replaceAll(/\b7\d0\d\b/g, (port) => `${ports[port]}`)
+        .replace('local:shop', `local:shop-${ports[7001]}`),
     )
   }
 }
@@ -65,25 +67,19 @@ export async function testReadmePrograms(t: Test, folder: string): Promise<void>
     t.equal(status, 0, stderr)
   })
 
-  await t.test('carts.mjs: the surviving process continues with the next number', async (t) => {
-    const start = (port: string) => started(t, folder, 'carts.mjs', `127.0.0.1:${ports[port]}`)
-    const first = start('7001')
-    await until(() => first.lines.length > 0, 60_000)
-    t.equal(first.lines[0], 'items in the cart: 1', 'the first process serves alone')
-    const both = [first, start('7002')]
-    const counts = (): string[] =>
-      both.flatMap(({ lines }) => lines.map((line) => line.split(': ')[1]))
-    const [victim, survivor] = both
-    await until(() => both.every(({ lines }) => lines.length >= 2), 60_000)
-    const printed = victim.lines.length
-    // The victim is killed just after a call, so that none of its calls is in flight.
-    await until(() => victim.lines.length > printed)
+  await t.test('shop.mjs: the surviving process continues with the next number', async (t) => {
+    const both = [started(t, folder, 'shop.mjs'), started(t, folder, 'shop.mjs')]
+    const counts = (): Set<number> =>
+      new Set(both.flatMap(({ lines }) => lines.map((line) => Number(line.split(': ')[1]))))
+    await until(() => counts().size >= 3, 60_000)
+    const printed = both.map(({ lines }) => lines.length)
+    const hasPrinted = ({ lines }, index): boolean => lines.length > printed[index]
+    await until(() => both.some(hasPrinted), 60_000)
+    const [victim, survivor] = hasPrinted(both[0], 0) ? both : both.toReversed()
     victim.child.kill('SIGKILL')
-    const total = counts().length + 3
-    await until(() => counts().length >= total, 60_000)
-    const numbers = counts()
-      .map(Number)
-      .toSorted((a, b) => a - b)
+    const total = counts().size + 3
+    await until(() => counts().size >= total, 60_000)
+    const numbers = [...counts()].toSorted((a, b) => a - b)
     t.same(
       numbers,
       numbers.map((_, index) => index + 1),

@@ -48,8 +48,7 @@ const MIN_SUCCESS_SHARE = 0.1
 /** In one sweep, further seeds replace at most this many runs with a loss that the guarantees do not cover. */
 const MAX_EXCUSED_RUNS = 2
 /** The messages with which the clients report missing data. No other failure is excused. */
-const MISSING_DATA =
-  /responds with 404|an increment was lost|the count has gone back|cart \d+ lacks/
+const MISSING_DATA = /responds with 404|an increment was lost|cart \d+ lacks/
 const MEMBER = readFileSync(new URL('member.js', import.meta.url), 'utf8')
 
 let database: Promise<PGlite> | undefined

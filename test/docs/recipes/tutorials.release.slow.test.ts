@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import t from 'tap'
-import { assertUnique, eventually, linesOf, NODES } from '../../sim/services/service-run.js'
+import { eventually, linesOf, NODES } from '../../sim/services/service-run.js'
 import { rounds } from '../../support/rounds.js'
 import { printed } from '../blocks.js'
 import { filesOf } from '../tutorial-files.js'
-import { assertOnce, DATABASE_URL, prepareRecipe, type Recipe, sweepRecipe } from './recipe-run.js'
+import { assertOnce, DATABASE_URL, type Recipe, sweepRecipe } from './recipe-run.js'
 
 const JOBS = 'docs/tutorial-jobs.md'
 const SHOP = 'docs/tutorial.md'
@@ -22,28 +22,31 @@ function post(url: string): Promise<string | undefined> {
     .catch(() => undefined)
 }
 
-const readme: Recipe = {
-  files: { 'main.js': printed('README.md', 'class Cart') },
-  command: ({ index }) => ['main.js', `127.0.0.1:${7001 + index}`],
+const README = printed('README.md', 'class Cart').replace("'shop.db'", 'process.argv[2]')
+const readme = (code: string, fileOf: (seed: number) => string): Recipe => ({
+  files: { 'main.js': code },
+  command: (_node, seed) => ['main.js', fileOf(seed)],
   intervalMs: 1_000,
-  options: { nodes: 2 },
+  options: { durationMs: 40_000 },
   clients(world) {
-    const counts = () => linesOf(world, 'items in the cart:').filter(({ text }) => Number(text) > 0)
+    const mails = () => linesOf(world, 'items in the cart:')
     return {
-      act: async (n) =>
-        counts().some(({ node, atMs }) => node === n % 2 && atMs > world.now - 1_500),
-      verify: () =>
-        assertUnique(
-          counts().map(({ text }) => text),
-          'the count has gone back',
-        ),
+      act: async () => mails().at(-1)?.atMs > world.now - 1_500,
+      async verify() {
+        const recoveredMs = world.now
+        await eventually(world, () =>
+          assert.ok(mails().at(-1).atMs > recoveredMs, 'no mail is sent'),
+        )
+        // A job can repeat after a crash, so only its first line counts.
+        const counts = [...new Set(mails().map(({ text }) => Number(text)))]
+        assert.ok(
+          counts.every((count, index) => count === index + 1),
+          `a number is missing in ${counts}`,
+        )
+      },
     }
   },
-}
-const readmeInProduction = {
-  ...readme,
-  files: { 'main.js': readme.files['main.js'].replace('minMembers: 1', '') },
-}
+})
 
 const billingFiles = filesOf(JOBS)
 const billing: Recipe = {
@@ -137,31 +140,13 @@ const shop = (storeOf: (seed: number) => string): Recipe => ({
   },
 })
 
-t.test(
-  'a restart in a partition splits the cart of the README only with minMembers: 1',
-  async (t) => {
-    const faults = [
-      { kind: 'partition', groups: [[0], [1]], atMs: 8_000, forMs: 22_000 },
-      { kind: 'kill', nodes: [1], atMs: 9_000, with: { down: 1_000 } },
-    ]
-    const run = (recipe) => prepareRecipe(t, recipe)({ faults, durationMs: 35_000 })
-    await t.rejects(run(readme), /the count has gone back/)
-    await t.resolves(run(readmeInProduction))
-  },
-)
-
 const seeds = rounds(30, 1)
 const IN_MEMORY = { without: ['outage'] }
 const folder = t.testdir()
 const onSqlite = shop((seed) => join(folder, `${seed}.db`))
 const onPostgres = { ...shop(() => DATABASE_URL), needsPostgres: true }
-sweepRecipe(
-  t,
-  'the cart of the README loses no item',
-  { ...readme, isInMemory: true },
-  seeds,
-  IN_MEMORY,
-)
+const readmeFile = (seed: number) => join(folder, `readme-${seed}.db`)
+sweepRecipe(t, 'the shop of the README skips no number', readme(README, readmeFile), seeds)
 sweepRecipe(t, 'no invoice repeats, and only the latest leader sends reminders', billing, seeds)
 sweepRecipe(t, 'the shop stores each item once in SQLite', onSqlite, seeds)
 sweepRecipe(t, 'the shop stores each item once in PostgreSQL', onPostgres, seeds)
