@@ -14,6 +14,10 @@ gyre detects a killed process quickly because the kernel closes the process's co
 [takes longer](#can-a-lost-host-be-detected-sooner).`,
   },
   {
+    heading: 'How quickly is a lost host detected?',
+    benchmark: 'lost-host',
+  },
+  {
     heading: 'How fast are requests between members?',
     benchmark: 'forward',
     peers: ['moleculer', 'zeromq', '@grpc/grpc-js', 'nats'],

@@ -1,4 +1,4 @@
-// Measures how quickly all survivors detect that a third of the hosts have been disconnected together.
+// Measures how quickly all survivors detect that one host, or a third of the hosts, has been disconnected.
 // The hosts are network namespaces, so this benchmark needs root and iproute2. gyre runs with `keys`.
 // memberlist is measured in the same run if it is installed, without encryption.
 import { randomBytes } from 'node:crypto'
@@ -14,7 +14,7 @@ import { formatNumber, table } from './report.js'
 
 const ZONES = 3
 
-async function measureSystem({ nodes, trials, restSeconds }, commandOf) {
+async function measureSystem({ nodes, lost, trials, restSeconds }, commandOf) {
   const network = new BridgedHosts(nodes, commandOf)
   const cluster = new ProcessCluster(network.start)
   try {
@@ -22,7 +22,7 @@ async function measureSystem({ nodes, trials, restSeconds }, commandOf) {
     await cluster.growTo(nodes)
     const timesMs = await cluster.measureDetection({
       rounds: trials,
-      count: Math.floor(nodes / ZONES),
+      count: lost,
       remove: network.unplug,
       restMs: 1_000 * restSeconds,
     })
@@ -33,32 +33,37 @@ async function measureSystem({ nodes, trials, restSeconds }, commandOf) {
   }
 }
 
-/** @param {{ nodes?: number, trials?: number, restSeconds?: number }} sizes */
-export async function benchLostZone({ nodes = 30, trials = 7, restSeconds = 10 } = {}) {
+export const benchLostHost = ({ nodes = 32, trials = 15, restSeconds = 3 } = {}) =>
+  benchLostHosts({ nodes, lost: 1, trials, restSeconds })
+
+export const benchLostZone = ({ nodes = 30, trials = 7, restSeconds = 10 } = {}) =>
+  benchLostHosts({ nodes, lost: Math.floor(nodes / ZONES), trials, restSeconds })
+
+async function benchLostHosts(sizes) {
+  const { nodes, lost, trials } = sizes
   using folder = mkdtempDisposableSync(join(tmpdir(), 'gyre-lost-zone-'))
   const keyFile = join(folder.path, 'cluster.key')
   writeFileSync(keyFile, randomBytes(32).toString('base64'), { mode: 0o600 })
   const peer = await buildMemberlist()
   // memberlist gets fewer trials, so that both systems finish at about the same time.
-  const peerSizes = { nodes, trials: Math.ceil((2 * trials) / 3), restSeconds }
+  const peerSizes = { ...sizes, trials: Math.ceil((2 * trials) / 3) }
   const peerCommand = (id, address, seed) => [peer.program, id, address].concat(seed ?? [])
   try {
     const [gyre, memberlist] = await Promise.all([
-      measureSystem({ nodes, trials, restSeconds }, agentOnHost(CLI_PATH, ['--key-file', keyFile])),
+      measureSystem(sizes, agentOnHost(CLI_PATH, ['--key-file', keyFile])),
       peer && measureSystem(peerSizes, peerCommand),
     ])
-    return { nodes, gyre, memberlist: peer && { ...memberlist, version: peer.version } }
+    return { nodes, lost, gyre, memberlist: peer && { ...memberlist, version: peer.version } }
   } finally {
     if (peer !== undefined) rmSync(dirname(peer.program), { recursive: true })
   }
 }
 
-export function describeLostZone({ nodes, gyre, memberlist }) {
+export function describeLostHosts({ nodes, lost, gyre, memberlist }) {
   const row = (label, format) => [label, format(gyre), memberlist ? format(memberlist) : '–']
-  const lost = Math.floor(nodes / ZONES)
   return table(`${lost} of ${nodes} hosts disconnected, with \`keys\` for gyre`, [
     ['Measurement', 'gyre', `memberlist ${memberlist?.version ?? ''}, unencrypted`],
-    row('Every survivor has detected all of them (ms)', ({ timesMs }) => formatRuns(timesMs)),
+    row('Every survivor has detected the loss (ms)', ({ timesMs }) => formatRuns(timesMs)),
     row('Trials', ({ timesMs }) => formatNumber(timesMs.length)),
     row('Healthy members declared faulty', ({ falseFaulty }) => formatNumber(falseFaulty)),
   ])
