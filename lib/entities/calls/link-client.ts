@@ -3,6 +3,8 @@ import type { LinkEnd, LinkListener, PeerLink, RingPeers } from '../../index.js'
 
 /** What one end of a link sends and receives. */
 export interface LinkProtocol<Item> {
+  /** Whether requests in flight finish during a key rotation, which otherwise ends the link. */
+  readonly finishesRequests?: boolean
   /** Returns undefined if the item is no longer needed. `id` is the number of earlier frames. */
   encode(item: Item, id: number): Uint8Array | undefined
   /** Handles a frame, and returns false if the frame is malformed. */
@@ -28,6 +30,8 @@ type ProtocolFactory<Item extends {}> = (link: BufferedLink<Item>) => LinkProtoc
  * forever, or a stream could have a gap.
  */
 export class BufferedLink<Item extends {}> implements LinkListener {
+  /** See `LinkListener.retire`. */
+  readonly retire?: (isRemoved: boolean) => void
   private readonly peers: RingPeers
   private readonly link: PeerLink
   private readonly protocol: LinkProtocol<Item>
@@ -38,6 +42,10 @@ export class BufferedLink<Item extends {}> implements LinkListener {
   private written = 0
   private hasRoom = true
   private isOpen = true
+  /** Whether this end has opened the link, and sends its further requests on a new link. */
+  private isReplaced = false
+  /** Whether this end has accepted the link, and the key of its connection has been removed. */
+  private isRefusing = false
 
   constructor(
     peers: RingPeers,
@@ -49,6 +57,7 @@ export class BufferedLink<Item extends {}> implements LinkListener {
     this.forget = forget
     this.link = connect(this)
     this.protocol = protocolOf(this)
+    if (this.protocol.finishesRequests) this.retire = (isRemoved) => this.finishRequests(isRemoved)
   }
 
   get peer(): string {
@@ -90,7 +99,8 @@ export class BufferedLink<Item extends {}> implements LinkListener {
   }
 
   receive(frame: Uint8Array): void {
-    if (this.protocol.receive(frame)) return
+    if (this.isRefusing) return this.close()
+    if (this.protocol.receive(frame)) return this.closeIfReplaced()
     this.peers.countMalformed()
     const message = `member "${this.peer}" sent a malformed frame`
     this.closed({ reason: 'closed', message, unsent: 0 })
@@ -107,6 +117,19 @@ export class BufferedLink<Item extends {}> implements LinkListener {
   closed(end: LinkEnd): void {
     this.end(end)
     this.protocol.closed?.(end)
+  }
+
+  private finishRequests(isKeyRemoved: boolean): void {
+    if (this.forget === undefined) this.isRefusing ||= isKeyRemoved
+    else if (!this.isReplaced) {
+      this.forget()
+      this.isReplaced = true
+      this.closeIfReplaced()
+    }
+  }
+
+  private closeIfReplaced(): void {
+    if (this.isReplaced && this.isIdle) this.close()
   }
 
   private release(item: Item): Item {
@@ -130,7 +153,7 @@ export class BufferedLink<Item extends {}> implements LinkListener {
     const { protocol } = this
     this.isOpen = false
     this.link.close()
-    this.forget?.()
+    if (!this.isReplaced) this.forget?.()
     for (const id of this.pending.keys().sort((a, b) => a - b)) {
       protocol.interrupt?.(this.take(id) as Item, end, id < this.written - end.unsent)
     }

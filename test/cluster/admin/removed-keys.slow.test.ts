@@ -90,6 +90,60 @@ for (const [path, rule] of Object.entries(PATHS)) {
   })
 }
 
+// Both directions share one connection, so one caller has opened it, and the other has not.
+t.test('an entity call in flight finishes during a rotation, and runs once', async (t) => {
+  await simulate({ nodes: 2 }, async (world) => {
+    let runs = 0
+    class Report extends Counter {
+      async render() {
+        runs++
+        await world.sleep(20_000)
+        return 'done'
+      }
+    }
+    const clusters = await world.joinAll({ keys })
+    const types = clusters.map((cluster) =>
+      entities(cluster, 'reports', Report, { store: memoryStore(), ring: { slots: 16 } }),
+    )
+    await world.sleep(10_000)
+    const names = Array.from({ length: 64 }, (_, n) => `key-${n}`)
+    const stubs = types.map((type) =>
+      names.filter((key) => !type.ring.owner(key).member.isSelf).map((key) => type.get(key)),
+    )
+    for (const [, quick] of stubs) await quick.add()
+    const reports = Promise.all(stubs.map(([slow]) => slow.render().catch(({ code }) => code)))
+    await world.sleep(11_000)
+    const finished = new AbortController()
+    const clients = stubs.map(async ([, quick]) => {
+      for (; !finished.signal.aborted; await world.sleep(10)) await quick.add()
+    })
+    await clusters[0].keys.rotate(newKey())
+    finished.abort()
+    await Promise.all(clients)
+    t.same([await reports, runs], [['done', 'done'], 2])
+  })
+})
+
+t.test('a link of entity calls accepts no call once its key is removed', async (t) => {
+  await simulate({ nodes: 2 }, async (world) => {
+    const clusters = await world.joinAll({ keys })
+    const [{ ring }] = clusters.map((cluster) =>
+      entities(cluster, 'counters', Counter, { store: memoryStore(), ring: { slots: 16 } }),
+    )
+    await world.sleep(10_000)
+    const channel = await openChannel(clusters, false)
+    channel.write(1, 'entity-calls:counters', [])
+    await clusters[0].keys.rotate(newKey())
+    await world.sleep(1_000)
+    t.notOk(channel.isClosed, 'the link may still await outcomes')
+    let decoded = 0
+    ring.peers.countMalformed = () => void decoded++
+    channel.write(1, '')
+    await world.sleep(1_000)
+    t.same([decoded, channel.isClosed], [0, true])
+  })
+})
+
 /** Opens a channel to node 0 that ignores the request to reconnect, as any holder of the key can. */
 async function openChannel(clusters, isRelayed) {
   const { transport } = clusters[1].components.driver
@@ -110,8 +164,8 @@ async function openChannel(clusters, isRelayed) {
     isClosed: false,
     call: (id, topic, kind = 0) =>
       send({ call: { id, kind, topic, body: Buffer.of(), timeoutMs: 60_000 } }),
-    write: (id, topic) =>
-      send({ links: { parts: [{ id, topic, frames: [Buffer.of(id)], end: 0, received: 0 }] } }),
+    write: (id, topic, frames = [Buffer.of(id)]) =>
+      send({ links: { parts: [{ id, topic, frames, end: 0, received: 0 }] } }),
   }
   void (async () => {
     for (let bytes; (bytes = await stream.receive(Infinity));) {
