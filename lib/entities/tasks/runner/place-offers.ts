@@ -165,6 +165,8 @@ export class PlaceOffers {
   /** Must be called when the health state of this runner may have changed. */
   review(): void {
     for (const demand of this.demands.values()) {
+      // Each response starts a review, so two members that lack memory would respond to each other endlessly.
+      if (this.deps.budget.isBlocked(demand.name)) continue
       if (demand.healthState !== this.deps.health.healthStateOf(demand.name))
         this.requestPlaces(demand)
       else if (demand.healthState === 'healthy' && demand.places.size > 0)
