@@ -45,6 +45,30 @@ t.test(
     }),
 )
 
+t.test('an object that runs for some seconds between kills is delayed only by the fourth', (t) =>
+  withBoxes(1, ALWAYS, async (boxes, world) => {
+    await boxes.save('a', 1)
+    const open: number[] = []
+    for (const _ of range(4)) {
+      await world.sleep(4_000)
+      await crash(boxes)
+      open.push(boxes.openKeys.length)
+    }
+    t.same(open, [1, 1, 1, 0])
+  }),
+)
+
+t.test('a graceful stop of all members is not counted as a crash', (t) =>
+  withBoxes(3, ALWAYS, async (boxes, world) => {
+    await saveAll(boxes, 12)
+    for (const gapMs of [0, 0, 30, 30]) {
+      await Promise.all(range(3).map((at) => world.sleep(at * gapMs).then(() => boxes.stop(at))))
+      await boxes.startAll()
+    }
+    t.same([boxes.openKeys.length, boxes.faultCodes], [12, []])
+  }),
+)
+
 t.test("the status's advice ends a delay, and keeps the snapshot", (t) =>
   withBoxes(1, ALWAYS, async (boxes, world) => {
     await boxes.save('a', 7)
