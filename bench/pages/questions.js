@@ -36,14 +36,6 @@ gyre's throughput varies by a third between runs. Over a custom \`transport\`, e
 Redis is equally safe with TLS, a replica and \`WAIT\`. By default, it keeps one copy and encrypts nothing. The CPU time includes the Redis servers, and a ratio above 1 means that gyre needs more.`,
   },
   {
-    heading: 'How long does a write take?',
-    benchmark: 'entities',
-    part: 'steady',
-    peers: ['redlock'],
-    note: `In this table, Redis has no replica. gyre is slower than unencrypted redlock at a steady rate, because hardly any messages then share a socket write, and after an idle period.
-Loopback hides round trips, of which an entity write needs at most two and redlock needs four.`,
-  },
-  {
     heading: 'What does a job cost?',
     benchmark: 'safety',
     part: 'jobs',
@@ -102,6 +94,14 @@ They wait until their owner is declared faulty. [Many hosts](../docs/reference/l
     benchmark: 'fleet',
     part: 'large',
     note: 'This is the largest whole service that has been tested. To measure it, add `-- --set parts=large` to the command.',
+  },
+  {
+    heading: 'How long does a write take?',
+    benchmark: 'entities',
+    part: 'steady',
+    peers: ['redlock'],
+    note: `In this table, Redis has no replica. gyre is slower than unencrypted redlock at a steady rate, because hardly any messages then share a socket write, and after an idle period.
+Loopback hides round trips, of which an entity write needs at most two and redlock needs four.`,
   },
   {
     heading: 'How fast is the memory store across a network?',
