@@ -3,8 +3,9 @@ import type { GyreError, Route } from '../../../../lib/index.js'
 import { type StoredObjects, storedObjects } from '../../../../lib/objects/stored/index.js'
 import type { SimulatedNode } from '../../../../sim/simulate/world/simulated-node.js'
 import type { SimulatedWorld } from '../../../../sim/simulate/world/simulated-world.js'
-import type { StoreKind } from '../host-events.js'
 import { SaveLedger } from './save-ledger.js'
+
+type StoreKind = 'database' | 'memory'
 
 export const OBJECT_NODES = 3
 /** Clients append to the busy lists. The other objects must stay open, and only the running ones change. */
