@@ -3,7 +3,7 @@ import { noPostgres } from '../support/postgres.js'
 import { noRedis } from '../support/redis.js'
 import { NO_VIOLATIONS, runParts } from './process-trials.js'
 
-// CI restarts real hosts in test/released/rolling-entities.alone.test.ts instead.
+// CI restarts real hosts in test/released/rolling-entities.release.alone.test.ts instead.
 
 t.jobs = 3
 
