@@ -15,6 +15,7 @@ const HANDLERS = [
   'isolated cluster/messages/handler-registry.ts',
   'isolated cluster/messages/ordered-receiver.ts',
   'isolated cluster/rings/routing/local-route-handler.ts',
+  'isolated cluster/rings/slots/in-flight-work-tracker.ts',
 ]
 
 /** Finds the workers, the built-in entities, the requests to a lane, and the calls of users' code. */
