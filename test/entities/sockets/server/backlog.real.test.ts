@@ -132,12 +132,17 @@ for (const [limit, options] of Object.entries(LIMITS)) {
 }
 
 // The larger backlog fills the kernel's buffers too, so that the relay stops reading from its client.
-for (const length of [5_000, 500_000]) {
+// Its turns are longer, because the owner must be slower than the transfer, even on a slow machine.
+for (const [length, turnMs] of [
+  [5_000, 40],
+  [500_000, 200],
+]) {
   t.test(`a leaving relay delivers a backlog (${length} bytes each)`, async (t) => {
-    const { owner, relay, key, connect, faults } = await start(t, 40)
+    const { owner, relay, key, connect, faults } = await start(t, turnMs, {}, 120_000)
     const socket = await connect(relay.port)
     const closed = once(socket, 'close')
     for (const index of upTo(80)) socket.send(String(index).padEnd(length))
+    await until(async () => (await owner.rooms.get(key).read()).said.length > 0)
     await relay.cluster.leave()
     const read = () => owner.rooms.get(key).read()
     await until(async () => (await read()).closed === 1, 120_000)
