@@ -12,6 +12,8 @@ async function startMembers(t: Test, extraRings: number) {
   const cluster = await joinCluster({ id: 'caller', bind: '127.0.0.1:0' })
   t.teardown(() => cluster.close())
   const ring = cluster.on('fault', () => {}).ring('jobs', { slots: 16 })
+  // Without a handler, the caller would receive its share of the slots only during the test.
+  ring.handle('unused', () => NOTHING)
   const args = [cluster.self.endpoint, String(extraRings)]
   const child = fork('test/cluster/rings/routing/hanging-member.js', args, { execArgv: [] })
   t.teardown(() => child.kill('SIGKILL'))
