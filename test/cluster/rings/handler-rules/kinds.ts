@@ -156,6 +156,7 @@ export const KINDS: Readonly<Record<string, Kind>> = {
       )
     },
     connect: forward,
+    exemptions: { responses: "`use` returns its result to a route's handler, not to gyre" },
   },
 
   each: {
