@@ -32,6 +32,8 @@ export class SidecarGroup {
   async start(service: ServiceSettings, urls: readonly string[], weight: number): Promise<void> {
     const { first } = this
     const { signal: stopping } = this.options
+    // A sidecar waits for the responses in flight after its member has left.
+    first.shutdownLimits.addStep(first.shutdownLimits.leaveMs)
     this.sidecars.push(await Sidecar.start({ cluster: first, stopping }, { ...service, weight }))
     const { ip } = splitEndpoint(this.sidecars[0].memberEndpoint)
     // Only the first sidecar serves clients. The others listen on a free port for forwarded
