@@ -5,6 +5,7 @@
 //     node examples/cron/scheduler.js --seed local:cron
 import { schedule } from 'gyre/cron'
 import { memoryStore } from 'gyre/entities'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { announceReady, join, readOptions } from '../member.js'
 
 const cluster = await join(readOptions())
@@ -14,4 +15,6 @@ const report = ({ dueAt }) => {
 }
 // With a database store, the schedule would also survive a restart of all processes.
 schedule(cluster, 'report', '* * * * * *', report, { store: memoryStore() })
+// A new member can replace a killed one only after it has received its copy of the schedule.
+while (!cluster.readiness().ready) await sleep(50)
 announceReady(cluster, () => cluster.leave())

@@ -7,6 +7,8 @@ t.test(
   async (t) => {
     const args = (id: string): string[] => ['--id', id, '--profile', 'local']
     const first = await startExample('cron/scheduler.js', args('c0'))
+    // The kill then follows the other members' start immediately.
+    await until(() => first.lines.filter(({ ran }) => ran).length >= 2)
     const seed = ['--seed', first.ready.endpoint]
     const others = await Promise.all(
       ['c1', 'c2'].map((id) => startExample('cron/scheduler.js', [...args(id), ...seed])),
@@ -15,7 +17,6 @@ t.test(
     t.teardown(() => all.forEach(({ child }) => child.kill('SIGKILL')))
     const runs = (): string[] =>
       all.flatMap(({ lines }) => lines.flatMap(({ ran }) => (ran ? [String(ran)] : [])))
-    await until(() => runs().length >= 2)
     const before = runs()
     const owner = all.find(({ lines }) => lines.some(({ ran }) => ran)) ?? first
     await stopExample(owner, 'SIGKILL')
