@@ -83,7 +83,9 @@ t.test('the mix omits what is excluded or impossible', async (t) => {
 })
 
 t.test('glitches are added to the faults of a seed, and are brief', async (t) => {
-  const texts = (swarm) => faultsOf(swarm).map((fault) => JSON.stringify(fault))
+  const isAimedGlitch = ({ kind, trigger }) => kind === 'fragment' && trigger.on === 'work'
+  const texts = (swarm) =>
+    faultsOf(swarm).flatMap((fault) => (isAimedGlitch(fault) ? [] : JSON.stringify(fault)))
   const glitches = faultsOf({ faults: 0, glitches: true })
   t.same(
     texts({ glitches: true }).toSorted(),
@@ -120,10 +122,12 @@ const durationOf = ({ forMs, with: given }) => forMs ?? given.down
 t.test(
   'aimed faults respect the exclusions, a given count and the end of the faults',
   async (t) => {
-    t.equal(kindsOf(aimedOf({})), 'isolate kill late stall')
-    t.equal(kindsOf(aimedOf({ without: ['kill', 'late-write'] })), 'isolate stall')
-    t.equal(kindsOf(aimedOf({ without: ['partition', 'pause'] })), 'kill late')
-    t.equal(kindsOf(aimedOf({}, { nodes: 1 })), 'kill late stall')
+    t.equal(kindsOf(aimedOf({})), 'crash isolate kill late stall')
+    t.equal(kindsOf(aimedOf({ glitches: true })), 'crash fragment isolate kill late stall')
+    t.notMatch(kindsOf(aimedOf({ glitches: true, without: ['lost-response'] })), 'fragment')
+    t.equal(kindsOf(aimedOf({ without: ['kill', 'crash', 'late-write'] })), 'isolate stall')
+    t.equal(kindsOf(aimedOf({ without: ['partition', 'pause'] })), 'crash kill late')
+    t.equal(kindsOf(aimedOf({}, { nodes: 1 })), 'crash kill late stall')
     t.same(aimedOf({ faults: 10 }), [])
     for (const durationMs of [3_000, 20_000, 60_000, 180_000]) {
       const endOf = (fault) => fault.atMs + fault.trigger.withinMs + durationOf(fault)
