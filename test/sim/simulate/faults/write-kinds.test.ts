@@ -100,6 +100,9 @@ t.test('the verb of a message ignores its keys and its framing', async (t) => {
     ['PUT /carts/7 HTTP/1.1', 'PUT /carts'],
     ['*3\r\n$3\r\nSET\r\n$4\r\ncart', 'SET'],
     ['P\0\0\0\x20\0insert into carts', 'insert'],
+    ['Q\0\0\0NSELECT 1', 'SELECT'],
+    ['POST /api/v1/refunds/7 HTTP/1.1', 'POST /api/v1/refunds'],
+    ['POST /api HTTP/1.1', 'POST /api'],
     ['\x01\x02', ''],
   ])
     t.equal(textOf({ to: 'store', content: Buffer.from(message) }), verb)

@@ -28,7 +28,7 @@ function observe(options) {
   return simulate({ nodes: 3, program, ...options }, async (world) => {
     const down = () => [0, 1, 2].filter((node) => !world.processAt(node).alive).length
     let maxDown = 0
-    setInterval(() => (maxDown = Math.max(maxDown, down())), 500)
+    setInterval(() => (maxDown = Math.max(maxDown, down())), 5)
     await world.healed()
     const nodes = [0, 1, 2].map((node) => world.node(node))
     const isHealed =
@@ -142,6 +142,19 @@ t.test('an aimed fault outlasts hangMs, unless the test limits faults or outages
   t.ok(longest({ forMs: 20_000 }) <= 20_500)
   t.ok(longest({ forMs: 100 }) <= 600)
   t.ok(longest({ without: ['outage'] }) <= 20_500)
+})
+
+t.test('aimed faults keep to the given window', async (t) => {
+  const aimed = aimedOf({ untilMs: 20_000 })
+  t.ok(aimed.every(({ atMs, trigger }) => atMs + trigger.withinMs <= 23_000))
+  t.ok(Math.max(...aimed.map(durationOf)) <= 20_500)
+})
+
+t.test('without outages, aimed pauses and partitions displace other faults too', async (t) => {
+  const silences = aimedOf({ without: ['outage'], glitches: true }).filter(({ kind }) =>
+    ['stall', 'isolate'].includes(kind),
+  )
+  t.ok(silences.length > SEEDS.length / 2, `${silences.length} faults`)
 })
 
 t.test('without outages, no exit overlaps an aimed pause or partition', async (t) => {
