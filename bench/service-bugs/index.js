@@ -7,8 +7,9 @@ import { basename } from 'node:path'
 import { cpuSeconds, formatNumber, table } from '../report.js'
 import { failureOf } from './workload.js'
 
-/** The faults were not tuned on the services in the folders whose names end with `unseen`. */
-const FOLDERS = ['tuning', 'unseen', 'repeated-work', 'stale-writes', 'stale-writes-unseen']
+/** The faults were tuned on the services of all other folders. */
+const UNTUNED = 'stale-writes-unseen'
+const FOLDERS = ['tuning', 'unseen', 'repeated-work', 'stale-writes', UNTUNED]
 const MIXES = {
   protocol: {},
   service: { mix: 'service' },
@@ -39,7 +40,7 @@ export async function benchServiceBugs(settings = {}) {
     // This run also compiles the service, which the CPU times therefore omit.
     const cause = await failureOf(service, { hasBug: true })
     if (cause) throw new Error(`${service} fails without any fault`, { cause })
-    const isTuned = !folder.endsWith('unseen')
+    const isTuned = folder !== UNTUNED
     const row = { name, isTuned, seeds, seconds: 0, found: [], correctedSeeds: 0, alarms: [] }
     for (let run = 0; run < seeds; run++)
       await runSeed(
