@@ -24,7 +24,6 @@ const SERVICES = FOLDERS.flatMap((folder) =>
     .map((file) => ({ name: basename(file, '.js'), folder })),
 )
 
-/** The mixes were tuned on seeds below `from`. */
 export async function benchServiceBugs(settings = {}) {
   const {
     services,

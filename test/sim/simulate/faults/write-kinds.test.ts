@@ -71,6 +71,12 @@ t.test('a pause or a delay holds back a write, and spares its read', async (t) =
     t.equal(await targetsOf(useStore, kind, [0, 1, 2]), 'write write write')
 })
 
+t.test('six writes pass between two faults of messages', async (t) => {
+  const faults = [0, 1].map((turn) => aimed(turn, 1_000, { kind: 'late', forMs: 10 }))
+  const [first, second] = await begunOf(useStore, faults)
+  t.equal(Math.round((second.atMs - first.atMs) / 100), 7)
+})
+
 t.test('a service that only reads is paused, but none of its messages is delayed', async (t) => {
   const read = ({ store }) => setInterval(() => store.get('key'), 100)
   t.equal(await targetsOf(read, 'stall', [0]), 'read')
