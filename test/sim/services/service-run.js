@@ -43,6 +43,17 @@ export function runService(service, seed) {
   })
 }
 
+/** Aimed kills that keep hitting one task look like that task's own crashes, so gyre announces a delay. */
+function crashDelayEndOf({ output }) {
+  const ends = output.lines.map(({ atMs, text }) => {
+    const seconds = /may have caused that \(crashes: \d+\); it will be retried in (\d+) s/.exec(
+      text,
+    )?.[1]
+    return seconds === undefined ? 0 : atMs + 1_000 * seconds
+  })
+  return Math.max(0, ...ends)
+}
+
 /** Starts operations until the faults end, requires that every node recovers, and calls `verify`. */
 export async function runWorkload(world, { act, verify }, faultsEndMs, intervalMs = 500) {
   const operations = []
@@ -53,8 +64,10 @@ export async function runWorkload(world, { act, verify }, faultsEndMs, intervalM
   }
   await world.sleep(START_MS)
   for (; world.now < faultsEndMs; await world.sleep(intervalMs)) void next()
+  await world.sleep(Math.max(0, crashDelayEndOf(world) - world.now))
+  const endMs = Math.max(faultsEndMs, crashDelayEndOf(world)) + RECOVERY_MS
   for (let successes = 0; successes < 2;) {
-    assert.ok(world.now < faultsEndMs + RECOVERY_MS, 'the service has not recovered')
+    assert.ok(world.now < endMs, 'the service has not recovered')
     const results = await Promise.all(ALL.map(next))
     successes = results.every(Boolean) ? successes + 1 : 0
     await world.sleep(intervalMs)
