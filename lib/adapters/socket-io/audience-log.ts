@@ -57,14 +57,18 @@ export class AudienceLog {
 /** Returns whether a client that is in `rooms`, and has been connected for `connectedMs`, may have missed an event. */
 export type MissCheck = (nsp: string, rooms: Iterable<unknown>, connectedMs: number) => boolean
 
-/** The transit of a gap makes its events look younger, which can only select more clients. */
-export function missCheckOf({ ages, anyAgeMs = Infinity }: Gap): MissCheck {
+/**
+ * The transit of a gap makes its events look younger, which can only select more clients. `silentMs` is the
+ * time since the arrival of the sender's previous event. After a pause, that event can reach a client that
+ * has connected after the gap, and that client then needs the newer events too.
+ */
+export function missCheckOf({ ages, anyAgeMs }: Gap, silentMs: number = Infinity): MissCheck {
   const byBucket = new Map(ages)
   return (nsp, rooms, connectedMs) => {
-    const isMissed = (room?: unknown): boolean => {
-      return (byBucket.get(bucketOf(nsp, room)) ?? Infinity) <= connectedMs
-    }
-    return anyAgeMs <= connectedMs || isMissed() || [...rooms].some(isMissed)
+    const isRecent = (ageMs: number | undefined): boolean =>
+      ageMs !== undefined && Math.min(ageMs, silentMs) <= connectedMs
+    const isMissed = (room?: unknown): boolean => isRecent(byBucket.get(bucketOf(nsp, room)))
+    return isRecent(anyAgeMs) || isMissed() || [...rooms].some(isMissed)
   }
 }
 

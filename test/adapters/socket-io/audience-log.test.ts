@@ -55,3 +55,12 @@ t.test('an event with an unknown audience concerns every client that was connect
   t.same([hasMissed('/news', [], 300), hasMissed('/news', [], 299)], [true, false])
   t.equal(log.gapAfter(unknownAt, unknownAt), undefined)
 })
+
+t.test('a client that has received an older event needs the missed events too', async (t) => {
+  const log = new AudienceLog()
+  log.record({ nsp: '/', rooms: ['lobby'] })
+  const gap = { ages: log.gapAfter(0).ages.map(([bucket]) => [bucket, 400] as const) }
+  t.equal(missCheckOf(gap, 5_000)('/', ['lobby'], 10), false)
+  t.equal(missCheckOf(gap, 10)('/', ['lobby'], 10), true)
+  t.equal(missCheckOf(gap, 10)('/', ['kitchen'], 10), false)
+})
