@@ -173,6 +173,18 @@ t.test('without outages, no exit overlaps an aimed pause or partition', async (t
   )
 })
 
+t.test('without outages, no aimed exit meets a long random partition', async (t) => {
+  const options = { nodes: 3, program() {}, swarm: { mix: 'service', without: ['outage'] } }
+  const pairs = SEEDS.flatMap((seed) => {
+    const faults = simulationFaults(options, seed)
+    const exits = faults.filter(({ trigger, with: given }) => trigger?.on === 'work' && given?.down)
+    const partitions = faults.filter(({ kind, forMs }) => kind === 'partition' && forMs > 3_000)
+    return exits.flatMap((exit) => partitions.map((partition) => [exit, partition]))
+  })
+  t.ok(pairs.length > 0)
+  t.ok(pairs.every(([exit, { atMs, forMs }]) => exit.atMs < atMs || exit.atMs > atMs + forMs))
+})
+
 t.test('some seeds keep every process, so that no restart hides a stale cache', async (t) => {
   const options = { nodes: 3, program() {}, swarm: { mix: 'service' } }
   const plans = SEEDS.map((seed) => kindsOf(simulationFaults(options, seed)))
