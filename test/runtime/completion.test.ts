@@ -3,7 +3,7 @@ import { Completion, promised } from '../../lib/runtime/index.js'
 
 function record() {
   const outcomes: unknown[] = []
-  const done = new Completion(
+  const done = Completion.of(
     (value) => outcomes.push(value),
     (error) => outcomes.push(`rejected: ${error.message}`),
   )
