@@ -2,7 +2,7 @@
 // and a bare TLS socket. All of them take turns in short rounds, and each ratio is taken within a round.
 //
 //     npm run bench -- interface-costs --set release=COMMIT_OR_FOLDER
-import { PREVIOUS_RELEASE } from '../../test/released/releases.js'
+import { nameOf, PREVIOUS_RELEASE } from '../../test/released/releases.js'
 import { baselineFolder } from '../baseline.js'
 import { CURRENT_BUILD } from '../entities/build.js'
 import { formatRatioQuartiles, inTurn, valuesOf } from '../entities/runs.js'
@@ -13,8 +13,8 @@ const MEMBER = new URL('./member.js', import.meta.url)
 const ROUND_MS = 40
 /** V8 optimises the code during the first load, and optimises parts of it again for each later load. */
 const [FIRST_WARM_UP_MS, WARM_UP_MS] = [1_000, 120]
-/** A round with this many bytes in flight takes about a second, so such a load has fewer rounds. */
-const HEAVY = { bytes: 100_000_000, rounds: 3 }
+/** `cluster.request` refuses more than 64 MiB in flight. A round of this size is slow, so it has fewer rounds. */
+const HEAVY = { bytes: 32_000_000, rounds: 3 }
 
 /** Starts a server and a client, and returns one contestant for each of their interfaces. */
 async function startSystem(processes, owner, system, build) {
@@ -47,7 +47,12 @@ async function compare(contestants, load, rounds, warmUpMs) {
 }
 
 export async function benchInterfaceCosts(settings = {}) {
-  const { rounds = 11, timeScale = 1, build = CURRENT_BUILD, release = PREVIOUS_RELEASE } = settings
+  const {
+    rounds = 11,
+    timeScale = 1,
+    build = CURRENT_BUILD,
+    release = nameOf(PREVIOUS_RELEASE),
+  } = settings
   const { sizes = [10, 20_000, 1_000_000], widths = [128, 1] } = settings
   const processes = []
   try {
@@ -59,7 +64,9 @@ export async function benchInterfaceCosts(settings = {}) {
       ...(await startSystem(processes, 'peers', 'socket', build)),
     ]
     const results = []
-    for (const load of sizes.flatMap((bytes) => widths.map((callers) => ({ bytes, callers })))) {
+    const loadsOf = (bytes) =>
+      widths.map((width) => ({ bytes, callers: Math.min(width, Math.ceil(HEAVY.bytes / bytes)) }))
+    for (const load of sizes.flatMap(loadsOf)) {
       const limit = load.bytes * load.callers < HEAVY.bytes ? rounds : HEAVY.rounds
       const warmUpMs = timeScale * (results.length === 0 ? FIRST_WARM_UP_MS : WARM_UP_MS)
       results.push({
