@@ -149,8 +149,9 @@ t.test(`jobs of 500 kB pass between this build and ${nameOf(PREVIOUS_RELEASE)}`,
       for (const text of texts) await world.node(0).run(() => hosts[0].jobs.get(key).add(text))
     await haveStarted('0 current')
     await deploy(0, previous)
-    const owners = new Set(keys.map((key) => hosts[0].jobs.ring.owner(key).member.id))
-    t.equal(owners.size, 2, 'both builds own keys')
+    // The handoff waits for the running jobs, which never finish.
+    const owners = () => new Set(keys.map((key) => hosts[0].jobs.ring.owner(key)?.member.id))
+    await world.until(() => owners().has('node-0') && owners().has('node-1'), 300_000)
     await deploy(1, previous)
     await haveStarted('0 previous')
     await deploy(0, current)
