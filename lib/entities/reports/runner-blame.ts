@@ -95,6 +95,7 @@ export class RunnerBlame {
   }
 
   private suspects(): (readonly [name: string, streak: Streak])[] {
+    if (this.outcomes.size === 0) return []
     const now = this.peers.clock.now()
     return [...this.outcomes].flatMap(([name, { streak }]) => {
       const isSuspect = streak?.tasks.size === MIN_TASKS && now - streak.latest.endedAt < RECENT_MS

@@ -130,8 +130,8 @@ export class ViewPlanner {
     const staying = (slot: number): number => {
       return slots[slot].holders.reduce((count, name) => count + Number(!leaving.includes(name)), 0)
     }
+    if (!slots.some(({ learners }) => learners.length > 0)) return []
     const growing = [...slots.keys()].filter((slot) => slots[slot].learners.length > 0)
-    if (growing.length === 0) return []
     const budget = new CopyBudget(view, facts)
     const distinct = new Map<string, Assignment>()
     const lacking = new Set<string>()

@@ -12,8 +12,9 @@ export function forgottenPause(
   pauses: readonly Rule[],
   wallMs: number,
 ): AdapterProblem[] {
+  if (pauses.length === 0) return []
   const [oldest] = pauses.toSorted((a, b) => (a.since ?? wallMs) - (b.since ?? wallMs))
-  const sinceMs = Math.round(wallMs - (oldest?.since ?? wallMs))
+  const sinceMs = Math.round(wallMs - (oldest.since ?? wallMs))
   if (sinceMs < LONG_PAUSE_MS || type === SCHEDULES_TYPE) return []
   const { name, group } = oldest
   const noun = queue && (name ?? group) === undefined ? 'queues' : 'tasks'
