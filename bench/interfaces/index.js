@@ -10,9 +10,10 @@ import { AppProcess } from '../entities/service.js'
 import { formatNumber, median, table } from '../report.js'
 
 const MEMBER = new URL('./member.js', import.meta.url)
-const ROUND_MS = 40
+/** In shorter rounds, a contestant pays for the garbage of the previous one. */
+const ROUND_MS = 200
 /** V8 optimises the code during the first load, and optimises parts of it again for each later load. */
-const [FIRST_WARM_UP_MS, WARM_UP_MS] = [1_000, 120]
+const [FIRST_WARM_UP_MS, WARM_UP_MS] = [1_000, 600]
 /** `cluster.request` refuses more than 64 MiB in flight. A round of this size is slow, so it has fewer rounds. */
 const HEAVY = { bytes: 32_000_000, rounds: 3 }
 

@@ -149,7 +149,7 @@ t.test(`jobs of 500 kB pass between this build and ${nameOf(PREVIOUS_RELEASE)}`,
       for (const text of texts) await world.node(0).run(() => hosts[0].jobs.get(key).add(text))
     await haveStarted('0 current')
     await deploy(0, previous)
-    // The handoff waits for the running jobs, which never finish.
+    // While these jobs run, a new member of either build gets its slots only after about half a minute.
     const owners = () => new Set(keys.map((key) => hosts[0].jobs.ring.owner(key)?.member.id))
     await world.until(() => owners().has('node-0') && owners().has('node-1'), 300_000)
     await deploy(1, previous)
