@@ -1,5 +1,10 @@
 import t from 'tap'
-import { HOLD_MS, OpenTurn, mustWait, startHolds } from '../../../lib/entities/records/open-turns.js'
+import {
+  HOLD_MS,
+  OpenTurn,
+  mustWait,
+  startHolds,
+} from '../../../lib/entities/records/open-turns.js'
 
 const NOW = 1_000_000
 
