@@ -1,6 +1,6 @@
 /**
  * The questions that the benchmarks page answers, in display order. The answer is the first table of a
- * benchmark, or of one `part` of it. Repeat these benchmarks for each release.
+ * benchmark, or of one `part` of it.
  * `note` contains what a reader needs to compare the figures fairly, and `peers` lists the npm packages
  * whose versions are shown.
  */
@@ -11,7 +11,7 @@ export const QUESTIONS = [
     note: `![Bar chart of the median time to detect a killed process](../pictures/crash-detection.svg)
 
 gyre detects a killed process quickly because the kernel closes the process's connections. A lost host provides no such evidence, and
-[takes longer](#can-a-lost-host-be-detected-sooner).`,
+[takes longer](#how-quickly-is-a-lost-host-detected).`,
   },
   {
     heading: 'How quickly is a lost host detected?',
@@ -55,7 +55,7 @@ The CPU time includes the server and the deletion of the job.`,
   },
 ]
 
-/** The questions that bench/RESULTS.md answers, whose runs may come from any version. */
+/** The questions that bench/RESULTS.md answers. */
 export const FURTHER_QUESTIONS = [
   {
     heading: 'What does an idle member cost?',

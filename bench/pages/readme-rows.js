@@ -1,87 +1,106 @@
-// Chooses the rows of the performance table in README.md. Each row has one comparison, and the table
-// includes measurements in which gyre does worse than the alternatives.
+// Chooses the rows of the performance table in README.md. Each row compares one cost with that of a
+// peer in the same run, and the table includes the costs in which gyre does worse.
 import { listSystems } from '../agents.js'
 import { valuesOf } from '../entities/runs.js'
+import { withCleanUp } from '../postgres/jobs.js'
 import { formatNumber, median } from '../report.js'
 import { versionOf } from '../results.js'
+import { withDeletion } from '../safety/jobs.js'
 
-const setUpOf = ({ environment: { node, cores, cpu } }) =>
-  `Node.js ${node} on ${cores} cores (${cpu})`
+/** Compares values of which each system has one. */
+const compare = (own, other) => ({ own, other, ratio: own / other })
 
-/** Formats the results of gyre, and those of its peer if the peer was measured. */
-function row(label, gyre, [name, peer], format) {
-  return [label, format(gyre), peer === undefined ? '–' : `${name}: ${format(peer)}`]
-}
+/** Compares values that were measured in turns, with the ratio that the benchmarks page shows. */
+const compareRounds = (own, other) => ({
+  own: median(own),
+  other: median(other),
+  ratio: median(own.map((value, round) => value / other[round])),
+})
 
-function detectionRow({ agents }) {
+function killRow(agents) {
   const [gyre, peer] = listSystems(agents)
-  return row(
-    `All survivors detect \`kill -9\` of 1 of ${gyre.nodes} processes (median, \`keys\`)`,
-    gyre,
-    [`${peer?.label}, unencrypted`, peer],
-    ({ killMedianMs }) => `${formatNumber(killMedianMs)} ms`,
-  )
+  const label = `Time until ${gyre.nodes} members detect a killed process`
+  return { label, unit: 'ms', peer: peer.label, ...compare(gyre.killMedianMs, peer.killMedianMs) }
 }
 
-function requestRow(run) {
-  return row(
-    'Requests per second between two processes, 128 in flight',
-    run.forward.gyre,
-    [`Moleculer ${versionOf('moleculer', run)}, unencrypted`, run.forward.moleculer],
-    ({ perSecond }) => formatNumber(perSecond),
-  )
+function lostHostRow({ nodes, gyre, memberlist }) {
+  return {
+    label: `Time until ${nodes} members detect a lost host`,
+    unit: 'ms',
+    peer: `memberlist ${memberlist.version}`,
+    ...compare(median(gyre.timesMs), median(memberlist.timesMs)),
+  }
 }
 
-const formatMicros = (values) => `${formatNumber(median(values))} µs`
-
-/** Returns the row of a peer that is as safe as the memory store, and the row of the peer's defaults. */
-function safetyRows(label, peer, costsOf) {
-  const [own, equal, plain] = ['memory', 'equal', 'plain'].map((name) =>
-    formatMicros(costsOf(name)),
-  )
-  return [
-    [label, own, `${peer}, TLS, replica and \`WAIT\`: ${equal}`],
-    ['The same, beside one unencrypted copy', own, `${peer}, defaults: ${plain}`],
-  ]
+function requestRow({ gyre, moleculer }, run) {
+  return {
+    label: 'Latency of a single request',
+    unit: 'ms',
+    digits: 3,
+    peer: `Moleculer ${versionOf('moleculer', run)}`,
+    ...compare(gyre.p50Ms, moleculer.p50Ms),
+  }
 }
 
-function writeRows(run) {
-  return safetyRows(
-    'CPU time per entity write in the memory store, 3 callers',
-    `redlock ${versionOf('redlock', run)}`,
-    (name) => valuesOf(run.safety.writes[name].fewCallers, 'cpuMicros'),
-  )
+function writeRow(writes, run) {
+  const costsOf = (name) => valuesOf(writes[name].fewCallers, 'cpuMicros')
+  return {
+    label: 'CPU time per entity write in the memory store',
+    unit: 'µs',
+    peer: `redlock ${versionOf('redlock', run)} on Redis`,
+    ...compareRounds(costsOf('memory'), costsOf('plain')),
+  }
 }
 
-function jobRows({ safety: { jobs } }) {
-  return safetyRows(
-    'CPU time per job of a queue in the memory store, 100 keys',
-    `BullMQ ${jobs.version}`,
-    (name) => jobs.systems[name].cpuMicros,
-  )
+function postgresJobRow({ figures }, run) {
+  return {
+    label: 'CPU time per job on PostgreSQL',
+    unit: 'µs',
+    peer: `pg-boss ${versionOf('pg-boss', run)}`,
+    ...compareRounds(withCleanUp(figures.queue), withCleanUp(figures['pg-boss'])),
+  }
 }
 
-/** Each group of rows, with the results that a run must contain for that group. */
+function redisJobRow({ version, systems }) {
+  return {
+    label: 'CPU time per job on Redis',
+    unit: 'µs',
+    peer: `BullMQ ${version}`,
+    ...compareRounds(withDeletion(systems.redis), withDeletion(systems.plain)),
+  }
+}
+
+/** Each row, with the results that a run must contain for that row. */
 const ROWS = [
-  [(run) => [detectionRow(run)], (run) => run.agents],
-  [(run) => [requestRow(run)], (run) => run.forward],
-  [writeRows, (run) => run.safety?.writes],
-  [jobRows, (run) => run.safety?.jobs],
+  [killRow, (run) => run.agents],
+  [lostHostRow, (run) => run['lost-host']],
+  [requestRow, (run) => run.forward],
+  [writeRow, (run) => run.safety?.writes],
+  [postgresJobRow, (run) => run.postgres?.jobs],
+  [redisJobRow, (run) => run.safety?.jobs],
 ]
 
+const setUpOf = ({ environment: { gyre, node, cores, cpu } }) =>
+  `gyre ${gyre} with Node.js ${node} on ${cores} cores (${cpu})`
+
+/** Returns the table, whose first row is the header, and whose last column holds the ratios. */
 export function readmeRows(runs) {
   const sources = ROWS.map(([, resultsOf]) => runs.findLast(resultsOf))
   const setUps = new Set(sources.map(setUpOf))
   if (setUps.size > 1) {
-    throw new Error(
-      `the README's rows mix ${[...setUps].join(' and ')}; measure all rows on one machine`,
-    )
+    const mixed = [...setUps].join(' and ')
+    throw new Error(`the README's rows mix ${mixed}; measure one release on one machine`)
   }
-  const versions = [...new Set(sources.map(({ environment }) => environment.gyre))].sort(
-    new Intl.Collator('en', { numeric: true }).compare,
-  )
+  const rows = ROWS.map(([rowOf, resultsOf], at) => {
+    const { label, unit, digits, peer, own, other, ratio } = rowOf(
+      resultsOf(sources[at]),
+      sources[at],
+    )
+    const format = (value) => `${formatNumber(value, digits)} ${unit}`
+    return [label, format(own), `${peer}: ${format(other)}`, formatNumber(ratio, 2)]
+  })
   return [
-    [...setUps, `gyre ${versions.join(', ')} with \`keys\``, 'Comparison in the same run'],
-    ...ROWS.flatMap(([render], at) => render(sources[at])),
+    ['Median, lower is better', `gyre ${sources[0].environment.gyre}`, 'Peer', 'gyre ÷ peer'],
+    ...rows,
   ]
 }

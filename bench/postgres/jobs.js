@@ -63,7 +63,7 @@ export function measureJobs(server, settings) {
 }
 
 /** Returns the CPU time per job in each round. A queue and graphile-worker delete a job within the round. */
-function withCleanUp({ runs, cleanUpMicros = 0 }) {
+export function withCleanUp({ runs, cleanUpMicros = 0 }) {
   return runs.map(({ cpuMicros }) => cpuMicros + cleanUpMicros)
 }
 

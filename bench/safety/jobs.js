@@ -76,7 +76,7 @@ export async function measureJobs(peers, { rounds, scale }) {
 }
 
 /** Returns the CPU time per job in each round. A backlog and BullMQ delete a job within the round. */
-function withDeletion({ cpuMicros, deletionMicros = 0 }) {
+export function withDeletion({ cpuMicros, deletionMicros = 0 }) {
   return cpuMicros.map((micros) => micros + deletionMicros)
 }
 
