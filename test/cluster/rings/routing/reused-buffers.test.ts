@@ -77,6 +77,27 @@ for (const [name, style] of Object.entries(STYLES)) {
   }
 }
 
+for (const [name, style] of Object.entries(STYLES)) {
+  t.test(`${name} handlers fail if they have transferred their response`, (t) =>
+    simulate({ nodes: 2, seed: 11 }, async (world) => {
+      const { ways, reused } = await setUp(world, style)
+      reused.buffer.transfer()
+      reused.fill = () => reused
+      for (const [place, asks] of Object.entries(ways)) {
+        for (const way of [
+          'route',
+          'exclusive route',
+          'route with a codec',
+          'topic',
+          'topic with a codec',
+          'peers',
+        ])
+          await t.rejects(asks[way]('ann'), /transferred/, `${place} ${way}`)
+      }
+    }),
+  )
+}
+
 t.test('a response is read before a handler of another kind starts', (t) =>
   simulate({ nodes: 2, seed: 11 }, async (world) => {
     const { ways, cluster } = await setUp(world, STYLES.async)
