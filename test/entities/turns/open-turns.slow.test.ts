@@ -308,6 +308,32 @@ t.test('a listed call that has changed nothing may be omitted', async (t) => {
   })
 })
 
+t.test('calls that change nothing do not delay the listing of a later change', async (t) => {
+  await withMembers(1, async (members) => {
+    class Room extends Entity<any> {
+      state = 0
+      async post() {
+        for (let at = 0; at < 20; at++) await this.env.wallets.get(`empty ${at}`).charge(0)
+        await sleep(100)
+        t.equal(await listed(), 0)
+        await this.env.wallets.get('full').charge(1)
+        await sleep(100)
+        t.equal(await listed(), 1)
+      }
+      warmUp() {
+        return this.env.wallets.get('first').charge(1)
+      }
+    }
+    const listed = async () =>
+      (await members.row('rooms', 'room'))?.data.match(/\[0,"\w+","0"\]/g)?.length ?? 0
+    const [wallets] = await members.open('wallets', Wallet)
+    const [rooms] = await members.open('rooms', Room)
+    await rooms.get('room').warmUp()
+    await rooms.get('room').post()
+    t.equal(await wallets.get('full').read(), 1)
+  })
+})
+
 t.test('a loop of nested changes rewrites its caller only when its list has doubled', async (t) => {
   await withMembers(1, async (members) => {
     class Room extends Entity<any> {
