@@ -128,6 +128,28 @@ t.test('the arguments of running jobs take about a tenth of the heap', (t) =>
   }),
 )
 
+for (const [durationMs, isReported] of [
+  [20_000, false],
+  [600_000, true],
+]) {
+  t.test(
+    `jobs that wait ${durationMs} ms for memory are ${isReported ? '' : 'not '}reported`,
+    (t) =>
+      withMembers(1, async (members, world) => {
+        const [jobs] = await openQueue(members, () => sleep(durationMs))
+        members.clusters[0].memory.measured(20_000_000, 0)
+        for (const key of range(40)) await jobs.get(`${key}`).add('x'.repeat(300_000))
+        await world.sleep(70_000)
+        const messages = members.faults.map(({ message }) => message).join()
+        t.equal(
+          /cannot start, because .* --max-old-space-size/.test(messages),
+          isReported,
+          messages,
+        )
+      }),
+  )
+}
+
 t.test('the jobs of other owners take about a tenth of the heap of their runner', (t) =>
   withMembers(3, async (members, world) => {
     let [running, most, done] = [0, 0, 0]

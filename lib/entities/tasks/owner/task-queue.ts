@@ -27,7 +27,7 @@ export interface Queued extends Ranked {
   take(room: Room): void
   /** Lets the task consult its class again, which has failed to declare it. */
   requeue(): void
-  reportUntaken(): void
+  reportUntaken(lacksMemory: boolean): void
 }
 
 /** A task with the rank at which it competes with other groups, names and owners. */
