@@ -151,7 +151,7 @@ t.test('aimed faults keep to the given window', async (t) => {
 })
 
 t.test('without outages, aimed pauses and partitions displace other faults too', async (t) => {
-  const silences = aimedOf({ without: ['outage'], glitches: true }).filter(({ kind }) =>
+  const silences = aimedOf({ without: ['outage', 'deploy'], glitches: true }).filter(({ kind }) =>
     ['stall', 'isolate'].includes(kind),
   )
   t.ok(silences.length > SEEDS.length / 2, `${silences.length} faults`)
@@ -277,4 +277,17 @@ t.test('a rolling update skips a script that has finished', async (t) => {
   const faults = [{ kind: 'deploy', atMs: 1_000, nodes: [0, 1, 2] }]
   await simulate({ nodes: 3, program, faults }, (world) => world.healed())
   t.same(starts.slice(3), [0, 2])
+})
+
+t.test('deploys are not halved if no aimed fault can replace them', async (t) => {
+  const countOf = (name) => faultsOf({ without: [...allBut(name)] }).length
+  t.ok(countOf('outage') > 0.9 * countOf('clock-step'))
+})
+
+t.test('an aimed fault displaces no deploy', async (t) => {
+  const swarm = { mix: 'service', without: allBut('deploy', 'kill') }
+  const { length } = SEEDS.filter((seed) =>
+    kindsOf(simulationFaults({ nodes: 3, program() {}, swarm }, seed)).includes('deploy'),
+  )
+  t.ok(length >= 0.8 * SEEDS.length, `${length} seeds`)
 })
