@@ -110,6 +110,7 @@ t.test('the verb of a message ignores its keys and its framing', async (t) => {
     ['POST /api/v1/refunds/7 HTTP/1.1', 'POST /api/v1/refunds'],
     ['POST /api HTTP/1.1', 'POST /api'],
     ['\x01\x02', ''],
+    ['\x17\x03\x03\0\x20k\xe9abc', ''],
   ])
     t.equal(textOf({ to: 'store', content: Buffer.from(message) }), verb)
 })
