@@ -1,9 +1,16 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { describeCoverage, missedKinds } from '../../../sim/runs/fault-coverage.js'
+import {
+  describeCoverage,
+  describeMissedKind,
+  missedKinds,
+} from '../../../sim/runs/fault-coverage.js'
 import { modulePlan, simulationOf } from '../../../sim/runs/module-run.js'
 import { sweepOne } from '../../../sim/runs/sweep.js'
+import { MESSAGE_INCIDENTS } from '../../../sim/simulate/world/glitches.js'
+import { INCIDENTS } from '../../../sim/simulate/world/service-mix.js'
+import { simulationFaults } from '../../../sim/simulate/world/simulation-faults.js'
 import { builtCommand, call } from '../../support/sim-terminal.js'
 import { entryOf } from '../exec/programs.js'
 
@@ -129,5 +136,17 @@ t.test('a fault phase that is too short for its faults is rejected', async (t) =
   for (const target of [file, 'rolling-restart']) {
     const { code, err } = await call(['run', target, '--set=durationMs=8000'])
     t.match([code, ...err], [64, 'but all faults end at 8000 ms; increase durationMs'])
+  }
+})
+
+t.test('the advice for a missed fault names the incident that has drawn it', async (t) => {
+  const incidents = [...Object.keys(INCIDENTS), ...MESSAGE_INCIDENTS]
+  for (const incident of Object.keys(INCIDENTS).filter((name) => name !== 'outage')) {
+    const swarm = { mix: 'service', without: incidents.filter((name) => name !== incident) }
+    const faults = [1, 2, 3].flatMap((seed) =>
+      simulationFaults({ nodes: 3, program() {}, swarm }, seed),
+    )
+    for (const kind of new Set(faults.map((fault) => fault.kind)))
+      if (kind !== incident) t.match(describeMissedKind(kind), `'${incident}'`, kind)
   }
 })
