@@ -130,6 +130,14 @@ t.test("an entry file sees the test's stubs of memory and event loop delay", asy
   t.same(await running(t, { 'main.cjs': code }), ['1 2'])
 })
 
+t.test("an entry file sees the test's stubs of the CPU load", async (t) => {
+  const names = ['cpuUsage', 'threadCpuUsage', 'resourceUsage']
+  for (const name of names) t.capture(process, name, () => 1)
+  t.capture(require('node:os'), 'loadavg', () => 1)
+  const code = `console.log(${names.map((name) => `process.${name}()`)}, require('os').loadavg())`
+  t.same(await running(t, { 'main.cjs': code }), ['1 1 1 1'])
+})
+
 t.test('an entry file also sees stubs that precede the import of the simulator', async (t) => {
   const entry = entryOf(t, {
     'main.cjs': `const { mean } = require('perf_hooks').monitorEventLoopDelay()
