@@ -40,7 +40,8 @@ export function processObject(env: object, members: object): NodeJS.Process {
     env: environmentOf(env),
     execArgv: [],
     exitCode: undefined,
-    ppid: 1,
+    // A parent of 1 means that the process is an orphan.
+    ppid: 2,
     stdin: Readable.from([]),
     openStdin: (): Readable => own.stdin.resume(),
     finalization: finalizationOf(events),

@@ -54,7 +54,12 @@ function clear(context: ProcessContext, type: string, name?: unknown): void {
 }
 
 function measure({ context, args: [name, from, to], real }: SimulatedCall): PerformanceEntry {
-  const { start, end = to, duration, detail } = Object(from) === from ? from : { start: from }
+  const {
+    start,
+    end = to,
+    duration,
+    detail,
+  } = Object(from) === from ? from : { start: from ?? undefined }
   // The name of an unknown mark stays, so that the real function rejects it.
   const timeOf = (mark: unknown): unknown =>
     typeof mark === 'string'

@@ -49,8 +49,13 @@ function setDefault(
   const virtual = new Proxy(Reflect.get(owners[0], name), {
     construct(real, args, made) {
       const context = currentContext()
-      if (context && args.length >= at && args[at]?.[option] === undefined)
-        args[at] = { ...args[at], [option]: read(context) }
+      const options = args[at]
+      // A spread would omit inherited options, such as the type of a `Blob`.
+      if (context && args.length >= at && options?.[option] === undefined)
+        args[at] = new Proxy(
+          {},
+          { get: (_, key) => (key === option ? read(context) : options?.[key]) },
+        )
       return Reflect.construct(real, args, made)
     },
   })

@@ -67,6 +67,13 @@ t.test('the gauges are the same in every run and on every machine', async (t) =>
     console.log(os.totalmem() / 2 ** 30, navigator.hardwareConcurrency, process.ppid)
     for (const gauge of gauges) console.log(JSON.stringify(gauge()))`
   const first = await outputOf(t, code)
-  t.equal(first[0], '8 4 1')
+  t.equal(first[0], '8 4 2')
   t.same(await outputOf(t, code), first)
+})
+
+t.test('a virtual default leaves the other arguments as they are', async (t) => {
+  const code = `const blob = new Blob([], { type: 'image/png' })
+    performance.mark('end')
+    console.log(new File([], 'a', blob).type, performance.measure('m', null, 'end').startTime)`
+  t.same(await outputOf(t, code), ['image/png 0'])
 })
