@@ -474,7 +474,7 @@ t.test('a problem names three schedules, and counts the others', async (t) => {
   await withFleet({ nodes: 1 }, release, async (fleet, world) => {
     await world.sleep(90_000)
     const message = 'the schedules "a", "b", "c" and 2 more are more than a minute behind'
-    t.match(fleet.status().troubles, [{ code: 'SCHEDULES_BEHIND', message }])
+    t.match(fleet.status().troubles, [{ code: 'SCHEDULES_BEHIND', message, urgent: true }])
   })
 })
 
