@@ -25,7 +25,7 @@ gyre detects a killed process quickly because the kernel closes the process's co
 ZeroMQ and gRPC send to a fixed address, and NATS sends everything through a server. The plain socket has no routing and no timeouts.
 
 With \`keys\`, gyre's requests use [TLS](../internals/protocol.md#tls-between-members). A single request is slower than with Moleculer.
-gyre's throughput varies by a third between runs. Over a custom \`transport\`, each message is encrypted separately, which is slower.`,
+Over a custom \`transport\`, each message is encrypted separately, which is slower.`,
   },
   {
     heading: 'What does a write cost?',
