@@ -20,8 +20,8 @@
 //     curl -X PUT localhost:8081/acme/digest -d Europe/Berlin
 //
 // Run `kill PID` or `kill -9 PID` on one of the processes, and this program starts it again. Before you stop
-// the next process, wait until /ready succeeds. A crash, a partition or a lost response can repeat an attempt,
-// which a receiver recognises by the header `webhook-id`.
+// the next process, wait until /ready succeeds. A crash, a stop, a partition or a lost response can repeat an
+// attempt, which a receiver recognises by the header `webhook-id`.
 //
 // The events are kept in memory unless you pass `--database postgres://localhost/test`. To deliver to a
 // server of your own, pass `--receiver URL`. `--digest "*/10 * * * * *"` sends a digest every ten seconds.
