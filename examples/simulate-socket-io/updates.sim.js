@@ -10,7 +10,8 @@ const program = (node) =>
 // A restart would reset the connections, and the service has no store.
 const restarts = ['kill', 'crash', 'deploy', 'outage']
 const stores = ['store-unreachable', 'store-slow', 'store-restart']
-const swarm = { mix: 'service', glitches: true, without: [...restarts, ...stores] }
+// With a fixed count, no fault is aimed at a kind of write, so a shrink can remove more faults.
+const swarm = { mix: 'service', glitches: true, faults: 20, without: [...restarts, ...stores] }
 
 const stateOf = async (node) => (await fetch(`http://node-${node}:3000/`)).json()
 
