@@ -106,6 +106,23 @@ t.test('an owner keeps its slots until the holder of a higher claim has responde
   t.same([a.owned(), a.outbids, a.described()], [0, [], []])
 })
 
+t.test(
+  'an owner that was away still defends its slots against a holder that has failed',
+  async (t) => {
+    for (const [fields, outbids] of [
+      [{}, []],
+      [FAULTY, [USE.runs]],
+    ]) {
+      const a = heir(t)
+      a.stall(60_000)
+      a.claim('b')
+      a.change('b', fields)
+      a.wait(2_100)
+      t.same(a.outbids, outbids)
+    }
+  },
+)
+
 t.test('the owner of the higher term describes its copy in return', async (t) => {
   const a = heir(t)
   a.receive('b', { kind: 'claims', claims: [{ holder: 'b', term: 1n, slots: [3], copy: EARLIER }] })
