@@ -26,6 +26,7 @@ t.test('nextTime rejects what schedule rejects, and invalid options', async (t) 
     ['0 0 1 * MON', {}, /ambiguous/],
     ['0 0 * * *', { timezone: 'BST' }, /abbreviation/],
     ['0 0 * * *', { after: new Date(NaN) }, /after: expected/],
+    ['0 0 * * *', { timezone: 2 }, /expected a timezone/],
     ['0 0 * * *', { timeZone: 'UTC' }, /timeZone/],
   ])
     t.throws(() => nextTime(expression, options), { code: 'BAD_OPTION', message })

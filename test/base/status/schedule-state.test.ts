@@ -1,5 +1,9 @@
 import t from 'tap'
-import { pausedSchedulesCaveat, scheduleState } from '../../../lib/base/status/schedule-state.js'
+import {
+  describeSchedules,
+  pausedSchedulesCaveat,
+  scheduleState,
+} from '../../../lib/base/status/schedule-state.js'
 
 t.test('a pause does not hide the failures of a run', async (t) => {
   t.equal(scheduleState({ currentRunFailures: 1 }), 'failing (1 attempt)')
@@ -14,4 +18,8 @@ t.test('the caveat names the first paused schedule, and counts the others', asyn
   t.equal(caveatOf(), undefined)
   t.equal(caveatOf('a'), 'the schedule "a" is paused')
   t.equal(caveatOf('a', 'b', 'c'), 'the schedule "a" and 2 more are paused')
+})
+
+t.test('a few schedules are all named', async (t) => {
+  t.equal(describeSchedules(['a', 'b']), 'schedules "a", "b" are')
 })

@@ -150,3 +150,7 @@ t.test('the advice for a missed fault names the incident that has drawn it', asy
       if (kind !== incident) t.match(describeMissedKind(kind), `'${incident}'`, kind)
   }
 })
+
+t.test('the advice names no other incident for a fault that has the same name', async (t) => {
+  t.match(describeMissedKind('kill'), /or exclude the fault$/)
+})

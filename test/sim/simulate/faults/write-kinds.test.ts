@@ -2,7 +2,10 @@ import t from 'tap'
 import { Entity, entities, memoryStore } from '../../../../lib/entities/index.js'
 import { simulate } from '../../../../sim/index.js'
 import { coverageOf } from '../../../../sim/runs/fault-coverage.js'
+import { entityCallWatcher } from '../../../../sim/simulate/faults/entity-call-watcher.js'
+import { describeFault } from '../../../../sim/simulate/faults/fault-descriptions.js'
 import { textOf } from '../../../../sim/simulate/faults/write-kinds.js'
+import { entryOf } from '../../exec/programs.js'
 
 class Note extends Entity {
   state = {}
@@ -125,3 +128,39 @@ t.test(
     t.same(coverageOf({ plan: { faults } }, []), { faults: { kill: 0 } })
   },
 )
+
+t.test('the faults of messages are also aimed at the messages between nodes', async (t) => {
+  const files = {
+    'main.cjs': `require('http').createServer((_, response) => response.end()).listen(80)
+      setInterval(() => fetch('http://node-1/orders', { method: 'POST' }).catch(() => {}), 100)`,
+  }
+  const entry = entryOf(t, files)
+  const faults = [aimed(0, 1_000, { kind: 'late', forMs: 50 })]
+  t.match(await begunOf((node) => node.exec(entry), faults, 2), [
+    { kind: 'late', trigger: { on: 'peer' } },
+  ])
+})
+
+t.test('a fault that is aimed at an entity call is described with its method', async (t) => {
+  const describe = (text) =>
+    describeFault({ kind: 'kill', nodes: [0], trigger: { on: 'entity', text } }, { nodes: 2 })
+  t.match(describe('save'), /, just after its call of save$/)
+  t.match(describe(), /, just after its call of an entity$/)
+})
+
+t.test('a split message is described in its direction', async (t) => {
+  const describe = (way) =>
+    describeFault({ kind: 'fragment', nodes: [0], peer: 1, with: { way } }, { nodes: 3 })
+  t.match(describe('in'), 'from node 1 to node 0')
+  t.match(describe('out'), 'from node 0 to node 1')
+})
+
+t.test('no fault is aimed at the calls of the types that gyre opens for itself', async (t) => {
+  const noted = []
+  const watch = entityCallWatcher(
+    { noteWrite: ({ content }) => noted.push(content) },
+    { noteCall() {} },
+  )
+  t.same([await watch('gyre:rules.read', 1), await watch('notes.save', 2)], [1, 2])
+  t.same(noted, ['notes.save'])
+})

@@ -291,3 +291,11 @@ t.test('an aimed fault displaces no deploy', async (t) => {
   )
   t.ok(length >= 0.8 * SEEDS.length, `${length} seeds`)
 })
+
+t.test('no fault is aimed if the faults may start only after the run', async (t) => {
+  const faults = faultsOf({ fromMs: 59_000, untilMs: 59_500 }, { durationMs: 60_000 })
+  t.same(
+    faults.filter(({ trigger }) => trigger?.on === 'work'),
+    [],
+  )
+})
