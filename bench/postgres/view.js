@@ -4,10 +4,12 @@ import pg from 'pg'
 import { postgresStore } from '../../lib/databases/postgres/index.js'
 import { sqlWith } from '../../test/docs/entity-queries.js'
 import { startPostgres } from '../../test/support/postgres.js'
+import { median } from '../report.js'
 import { cpuMicrosOf } from './server.js'
 
 const MAX_RATIO = 6
 const ORDERS = 50_000
+const ROUNDS = 7
 const CAST = `select data::jsonb -> 'state' ->> 'status', count(*) from gyre_entities
   where type = 'orders' group by 1`
 
@@ -27,11 +29,17 @@ try {
   const [{ pid }] = (await client.query('select pg_backend_pid() as pid')).rows
   const cpuMs = async (text) => {
     const before = cpuMicrosOf(pid)
-    for (let round = 0; round < 3; round++) await client.query(text)
-    return Math.round((cpuMicrosOf(pid) - before) / 3_000)
+    await client.query(text)
+    return Math.round((cpuMicrosOf(pid) - before) / 1_000)
   }
-  const [castMs, reportMs] = [await cpuMs(CAST), await cpuMs(sqlWith('count(*)'))]
-  const ratio = reportMs / castMs
+  // The queries take turns, because the speed of a shared machine changes within seconds.
+  const [casts, reports] = [[], []]
+  for (let round = 0; round < ROUNDS; round++) {
+    casts.push(await cpuMs(CAST))
+    reports.push(await cpuMs(sqlWith('count(*)')))
+  }
+  const [castMs, reportMs] = [median(casts), median(reports)]
+  const ratio = median(reports.map((ms, round) => ms / casts[round]))
   console.log(
     `${ORDERS} orders: cast ${castMs} ms, report ${reportMs} ms, ratio ${ratio.toFixed(1)}`,
   )
