@@ -119,7 +119,7 @@ export const tradeoff: E.Experiment = {
   expected:
     'the "lan" profile detects a hung process twice as fast as memberlist and a lost zone within 3.5 s, and tolerates 30 % packet loss, a 2 s pause or a 2 s partition',
   takes: { crashes: 100, minutes: 4, trials: 10, largest: 100 },
-  tiny: { crashes: 4, minutes: 0.1, trials: 1, largest: 8 },
+  tiny: { crashes: 4, minutes: 0.1, trials: 1, largest: 30 },
   measure({ crashes, minutes, trials, largest }, seed) {
     const rows: E.Row[] = []
     for (const nodes of [8, 32].filter((n) => n <= largest)) {
