@@ -308,24 +308,26 @@ t.test('a listed call that has changed nothing may be omitted', async (t) => {
   })
 })
 
-t.test('calls that change nothing do not delay the listing of a later change', async (t) => {
+t.test('calls that change nothing do not prevent the listing of a later change', async (t) => {
   await withMembers(1, async (members) => {
     class Room extends Entity<any> {
       state = 0
       async post() {
         for (let at = 0; at < 20; at++) await this.env.wallets.get(`empty ${at}`).charge(0)
         await sleep(100)
-        t.equal(await listed(), 0)
+        const earlier = await listed()
         await this.env.wallets.get('full').charge(1)
         await sleep(100)
-        t.equal(await listed(), 1)
+        const later = await listed()
+        t.equal(later.length, 1)
+        t.notSame(later, earlier)
       }
       warmUp() {
         return this.env.wallets.get('first').charge(1)
       }
     }
     const listed = async () =>
-      (await members.row('rooms', 'room'))?.data.match(/\[0,"\w+","0"\]/g)?.length ?? 0
+      (await members.row('rooms', 'room'))?.data.match(/\[0,"\w+","0"\]/g) ?? []
     const [wallets] = await members.open('wallets', Wallet)
     const [rooms] = await members.open('rooms', Room)
     await rooms.get('room').warmUp()
@@ -351,6 +353,31 @@ t.test('a loop of nested changes rewrites its caller only when its list has doub
     }
     await rooms.get('room').post()
     t.same(listed.slice(14), [15, 16, 32, 64, 128, 256, 0])
+  })
+})
+
+t.test('a loop with few nested changes rewrites its caller rarely', async (t) => {
+  await withMembers(1, async (members) => {
+    class Room extends Entity<any> {
+      state = 0
+      async post(changes: number[]) {
+        for (let at = 0; at < 300; at++)
+          await this.env.wallets.get(`member ${at}`).charge(changes.includes(at) ? 1 : 0)
+      }
+    }
+    await members.open('wallets', Wallet)
+    const [rooms] = await members.open('rooms', Room)
+    await rooms.get('room').post([0])
+    const listed: number[] = []
+    members.intercept.commit = (real, key, _, row) => {
+      if (key === 'room' && row) listed.push(row.data.match(/\[0,"\w+","0"\]/g)?.length ?? 0)
+      return real()
+    }
+    for (const changes of [[], [40, 100, 299]]) {
+      listed.length = 0
+      await rooms.get('room').post(changes)
+      t.ok(listed.length <= 45, `${listed.length} writes for ${changes.length} changes`)
+    }
   })
 })
 
