@@ -1,5 +1,6 @@
 // Generates proto/gyre.js and proto/gyre.d.ts from proto/gyre.proto: `node proto/generate.js [outDir]`.
 import { execFileSync } from 'node:child_process'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -7,11 +8,12 @@ import { freeze } from './frozen.js'
 
 const here = dirname(fileURLToPath(import.meta.url))
 const out = process.argv[2] ?? here
+const script = join(out, 'gyre.js')
 const pbjs = createRequire(import.meta.url).resolve('protobufjs-cli/bin/pbjs')
 const flags =
   '-t static-module -w esm --no-convert --no-verify --no-delimited --no-typeurl --no-service'
 const write = (...more) => {
-  const output = ['-o', join(out, 'gyre.js'), join(here, 'gyre.proto')]
+  const output = ['-o', script, join(here, 'gyre.proto')]
   execFileSync(process.execPath, [pbjs, ...flags.split(' '), ...more, ...output], {
     stdio: 'inherit',
   })
@@ -20,4 +22,8 @@ const write = (...more) => {
 // code without those comments.
 write('--dts')
 write('--no-comments')
+// All messages share the default of a field, and users' code receives that default as an empty body. A view of the
+// pool of Node.js cannot be transferred to another thread, which would detach the body of every later message.
+const code = readFileSync(script, 'utf8')
+writeFileSync(script, code.replaceAll('$util.newBuffer([])', '$util.newBuffer(1).subarray(0, 0)'))
 freeze()

@@ -1,3 +1,4 @@
+import { isMarkedAsUntransferable } from 'node:worker_threads'
 import t from 'tap'
 import { type SimulatedWorld, simulate } from '../../../../sim/index.js'
 
@@ -93,6 +94,57 @@ for (const [name, style] of Object.entries(STYLES)) {
           'peers',
         ])
           await t.rejects(asks[way]('ann'), /transferred/, `${place} ${way}`)
+      }
+    }),
+  )
+}
+
+/** Starts two members, and returns each way to send a body that `receive` then receives. */
+async function sendersOf(world: SimulatedWorld, receive: (body: Uint8Array) => void, tracing?) {
+  const clusters = await Promise.all([0, 1].map((index) => world.join(index, { tracing })))
+  const rings = clusters.map((cluster) => cluster.ring('jobs', { slots: 64 }))
+  for (const [index, ring] of rings.entries()) {
+    for (const each of [clusters[index], ring]) each.handle('use', ({ body }) => receive(body))
+    ring.peers.handle('use', (body) => receive(body))
+  }
+  await world.sleep(3_000)
+  const owner = rings[0].owner('x').member.id
+  const senders: Record<string, (body: Uint8Array) => unknown> = {}
+  for (const [index, cluster] of clusters.entries()) {
+    const place = cluster.id === owner ? 'local' : 'remote'
+    senders[`${place} route`] = (body) => rings[index].forward('use', 'x', body).then(receive)
+    senders[`${place} topic`] = (body) => cluster.request(owner, 'use', body).then(receive)
+    senders[`${place} peers`] = (body) =>
+      rings[index].peers.request(owner, 'use', body).then(receive)
+    senders[`${place} message`] = (body) => cluster.send(owner, 'use', body)
+    senders[`${place} datagram`] = (body) => cluster.send(owner, 'use', body, { reliable: false })
+    senders[`${place} broadcast`] = (body) => cluster.broadcast('use', body)
+  }
+  return senders
+}
+
+t.test('a body that has been transferred is refused', (t) =>
+  simulate({ nodes: 2, seed: 11 }, async (world) => {
+    const body = new Uint8Array(3)
+    body.buffer.transfer()
+    for (const [way, send] of Object.entries(await sendersOf(world, () => t.fail('received'))))
+      await t.rejects(async () => send(body), { code: 'BAD_OPTION', message: /transferred/ }, way)
+  }),
+)
+
+for (const tracing of [undefined, TRACING]) {
+  t.test(`the transfer of an empty body affects no other${tracing ? ' while traced' : ''}`, (t) =>
+    simulate({ nodes: 2, seed: 11 }, async (world) => {
+      const received: Uint8Array[] = []
+      const senders = await sendersOf(world, (body) => void received.push(body), tracing)
+      for (const [way, send] of [...Object.entries(senders), ...Object.entries(senders)]) {
+        await send(new Uint8Array(0))
+        await world.sleep(1_000)
+        const buffers = received.splice(0).map(({ buffer }) => buffer as ArrayBuffer)
+        t.ok(buffers.length > 0 && buffers.every(({ detached }) => !detached), way)
+        // Node.js forbids the transfer of its pool.
+        for (const buffer of buffers)
+          if (!isMarkedAsUntransferable(buffer) && !buffer.detached) buffer.transfer()
       }
     }),
   )
