@@ -18,7 +18,8 @@ const NOBODY: Attempt = { settle: () => {} }
  *       ├──── lists, next attempt ──────►│ commits the suspended turn
  *       │◄─── its outcome ───────────────┤
  *
- * This happens once for each method and host, because the host then refuses unlisted calls at the start.
+ * This happens once for each method and host, because the host then refuses unlisted calls at the start,
+ * unless they have the flag `probablyReads`.
  */
 export class ListingRequest implements Expiring {
   readonly endsAt: number

@@ -308,30 +308,32 @@ t.test('a listed call that has changed nothing may be omitted', async (t) => {
   })
 })
 
-t.test('calls that change nothing do not prevent the listing of a later change', async (t) => {
+t.test('a change that follows many calls without one is listed before its commit', async (t) => {
   await withMembers(1, async (members) => {
     class Room extends Entity<any> {
       state = 0
       async post() {
         for (let at = 0; at < 20; at++) await this.env.wallets.get(`empty ${at}`).charge(0)
         await sleep(100)
-        const earlier = await listed()
+        t.equal(await listed(), 0)
+        members.intercept.commit = async (real, key, _, row) => {
+          if (key === 'full' && row) seen.push(await listed())
+          return real()
+        }
         await this.env.wallets.get('full').charge(1)
-        await sleep(100)
-        const later = await listed()
-        t.equal(later.length, 1)
-        t.notSame(later, earlier)
       }
       warmUp() {
         return this.env.wallets.get('first').charge(1)
       }
     }
+    const seen: number[] = []
     const listed = async () =>
-      (await members.row('rooms', 'room'))?.data.match(/\[0,"\w+","0"\]/g) ?? []
+      (await members.row('rooms', 'room'))?.data.match(/\[0,"\w+","0"\]/g)?.length ?? 0
     const [wallets] = await members.open('wallets', Wallet)
     const [rooms] = await members.open('rooms', Room)
     await rooms.get('room').warmUp()
     await rooms.get('room').post()
+    t.equal(seen[0], 1)
     t.equal(await wallets.get('full').read(), 1)
   })
 })
@@ -376,7 +378,7 @@ t.test('a loop with few nested changes rewrites its caller rarely', async (t) =>
     for (const changes of [[], [40, 100, 299]]) {
       listed.length = 0
       await rooms.get('room').post(changes)
-      t.ok(listed.length <= 45, `${listed.length} writes for ${changes.length} changes`)
+      t.ok(listed.length <= 21, `${listed.length} writes for ${changes.length} changes`)
     }
   })
 })
