@@ -25,5 +25,8 @@ write('--no-comments')
 // All messages share the default of a field, and users' code receives that default as an empty body. A view of the
 // pool of Node.js cannot be transferred to another thread, which would detach the body of every later message.
 const code = readFileSync(script, 'utf8')
-writeFileSync(script, code.replaceAll('$util.newBuffer([])', '$util.newBuffer(1).subarray(0, 0)'))
+writeFileSync(
+  script,
+  code.replaceAll('.body = $util.newBuffer([])', '.body = $util.newBuffer(1).subarray(0, 0)'),
+)
 freeze()
