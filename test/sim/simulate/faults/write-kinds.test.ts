@@ -114,7 +114,7 @@ t.test('the verb of a message ignores its keys and its framing', async (t) => {
     ['POST /api HTTP/1.1', 'POST /api'],
     ['\x01\x02', ''],
     ['\x17\x03\x03\0\x20k\xe9abc', ''],
-    ['\x9f\xe2abc\xb1\x07\xcc\x85\x10\xf0', ''],
+    ['\0'.repeat(16) + '\x9f\xe2abc\xb1\x07\xcc\x85\x10\xf0'.repeat(3), ''],
     // MongoDB's header, and a key in UTF-8.
     ['\xc8\0\0\0\x91\0\0\0\0\0\0\0\xdd\x07\0\0\0\0\0\0\0\xb3\0\0\0\x02update\0', 'update'],
     ['*3\r\n$3\r\nSET\r\n$5\r\ncaf\xc3\xa9', 'SET'],
