@@ -37,3 +37,11 @@ t.test('a missing table is created, and other errors are passed on', async (t) =
   t.equal(statements[1].text, store.schema)
   await t.rejects(scripted(new Error('no connection')).store.acquire(REQUEST), /no connection/)
 })
+
+t.test('a gap that postgres.js 3 leaves before the rows is no row', async (t) => {
+  const withGap = (...rows) => Array(1).concat(rows)
+  const whole = scripted(withGap({ slot: 1 }, { slot: 3 }), new Error('read-only'))
+  t.strictSame(await whole.store.acquire(REQUEST), { slots: [1, 3], seen: 0n })
+  const partial = scripted(withGap({ slot: 1 }), withGap({ seen: '9' }))
+  t.strictSame(await partial.store.acquire(REQUEST), { slots: [1], seen: 9n })
+})

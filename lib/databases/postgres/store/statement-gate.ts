@@ -131,7 +131,8 @@ export class StatementGate {
       const result = await this.driver(text, values, timeoutMs)
       this.overdueMs = Math.max(MIN_OVERDUE_MS, 2 * (performance.now() - sentAt))
       this.outstanding.delete(statement)
-      return result
+      // After a session has ended within a result, postgres.js 3 starts the next result with empty items.
+      return Array.isArray(result?.rows) ? { rows: result.rows.filter(Boolean) } : result
     } catch (error) {
       const now = performance.now()
       if (FINISHED.test(errorCode(error)) || now - sentAt < MIN_CLIENT_TIMEOUT_MS) {

@@ -195,3 +195,20 @@ for (const setting of ['role owner', 'track_activities = off']) {
     },
   )
 }
+
+t.test(
+  'postgres.js 3 returns whole rows after a session has ended within a result',
+  { ...options, skip: noPostgres },
+  async (t) => {
+    const server = await startPostgres()
+    const pool = loadClient('postgres-3')(server.url, { max: 1 })
+    t.teardown(() => pool.end({ timeout: 0 }).then(() => server.stop()))
+    const query = gateOf({ pool }, 'test').queryFor('test', TIMEOUT_MS)
+    await query('select 1', [])
+    await t.rejects(query('select pg_terminate_backend(pg_backend_pid()) where $1', [true]))
+    const select = () => query('select $1::int as number', [7])
+    // The client can report the end of the session to the next statement too.
+    const { rows } = await select().catch(select)
+    t.strictSame([...rows], [{ number: 7 }])
+  },
+)
