@@ -100,6 +100,16 @@ t.test('a renewal does not wait for the token of a denied slot in its batch', as
   })
 })
 
+t.test('the failure of a token that no request needs is ignored', (t) => {
+  const respond = async (batch) => {
+    return { slots: slotsOf(batch), seen: Promise.reject(new Error('read-only')) }
+  }
+  return withClient({ respond }, async ({ renew, grants, faults }) => {
+    await renew([1])
+    t.strictSame([grants, faults], [[[0, [1], 0n]], []])
+  })
+})
+
 for (const [failure, respond] of Object.entries({
   rejects: () => Promise.reject(new Error('connection refused')),
   hangs: () => new Promise(() => {}),
